@@ -10,6 +10,7 @@
 //   action     void action(const State&, Turn<Data>&)
 //
 // A lifecycle whose conditions share a lookup has a view of its own, which converts to a State.
+// One that runs outside of the agent has only its own view.
 #pragma once
 
 #include <algorithm>
@@ -44,7 +45,9 @@ struct Function {
 
     constexpr explicit operator bool() const { return of_view != nullptr || of_state != nullptr; }
     constexpr Result operator()(const View& view, More... more) const {
-        return of_view != nullptr ? of_view(view, more...) : of_state(view, more...);
+        if constexpr (std::is_convertible_v<const View&, const State&>)
+            if (of_view == nullptr) return of_state(view, more...);
+        return of_view(view, more...);
     }
 
     Result (*of_view)(const View&, More...) = nullptr;

@@ -55,6 +55,9 @@ enum class RuleId : std::uint16_t {
     X38, X39, X40, X41, X42, X43, X44, X45, X46, X47, X48, X49, X50,
     // backup: which agent backs up the cluster (core/lifecycles/backup.cpp)
     Q01 = 1401, Q02, Q03, Q04, Q05, Q06, Q07, Q08, Q09, Q10,
+    // migration: another store moves into etcd (core/lifecycles/migration.cpp)
+    G01 = 1501, G02, G03, G04, G05, G06, G07, G08, G09, G10, G11, G12, G13, G14, G15, G16, G17, G18,
+    G19, G20, G21, G22, G23, G24, G25, G26, G27, G28, G29, G30,
 };
 // clang-format on
 
