@@ -9,6 +9,7 @@
 #include "core/lifecycles/cluster.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
+#include "core/lifecycles/migration.hpp"
 #include "core/lifecycles/process.hpp"
 #include "core/lifecycles/replica.hpp"
 #include "core/lifecycles/space.hpp"
@@ -235,7 +236,7 @@ const char* because_of_retired(RuleId rule) {
 }  // namespace
 
 std::string rule_name(RuleId rule) {
-    constexpr std::string_view letters = "?RPMCHADENKBUXQ";  // of each hundred
+    constexpr std::string_view letters = "?RPMCHADENKBUXQG";  // of each hundred
     const auto number = static_cast<std::uint16_t>(rule);
     const std::size_t hundred = number / 100;
     int within = number % 100;
@@ -288,6 +289,8 @@ std::string because_of(RuleId rule) {
     for (const LifecycleRules& lifecycle : all_rules())
         for (const RuleText& row : lifecycle.rows)
             if (row.id == rule) return std::string(row.because);
+    for (const RuleText& row : migration_rules())
+        if (row.id == rule) return std::string(row.because);
     for (const VolumeRowText& row : volume_table())
         if (row.rule == rule && rule != RuleId{}) return std::string(row.because);
     for (const RecoveryRow* row = begin_of_recovery_table(); row != end_of_recovery_table(); ++row)

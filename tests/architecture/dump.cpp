@@ -6,6 +6,7 @@
 
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
+#include "core/lifecycles/migration.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/recovery_table.hpp"
 #include "core/rules/volume_table.hpp"
@@ -17,22 +18,24 @@ using Json = nlohmann::ordered_json;
 
 std::string id_of(RuleId rule) { return rule == RuleId{} ? "" : rule_name(rule); }
 
+Json lifecycle(const std::string& name, const std::string& first, std::span<const RuleText> rows) {
+    Json rules = Json::array();
+    for (const RuleText& row : rows)
+        rules.push_back({{"id", id_of(row.id.value_or(RuleId{}))},
+                         {"while", row.from},
+                         {"when", row.when},
+                         {"provided", row.provided},
+                         {"do", row.action},
+                         {"then", row.to},
+                         {"because", row.because}});
+    return {{"name", name}, {"first", first}, {"rules", rules}};
+}
+
 Json lifecycles() {
     Json all = Json::array();
-    for (const LifecycleRules& lifecycle : all_rules()) {
-        Json rules = Json::array();
-        for (const RuleText& row : lifecycle.rows)
-            rules.push_back({{"id", id_of(row.id.value_or(RuleId{}))},
-                             {"while", row.from},
-                             {"when", row.when},
-                             {"provided", row.provided},
-                             {"do", row.action},
-                             {"then", row.to},
-                             {"because", row.because}});
-        all.push_back({{"name", machine_name(lifecycle.machine)},
-                       {"first", phase_name(lifecycle.machine, 0)},
-                       {"rules", rules}});
-    }
+    for (const auto& [machine, rows] : all_rules())
+        all.push_back(lifecycle(machine_name(machine), phase_name(machine, 0), rows));
+    all.push_back(lifecycle("migration", "planned", migration_rules()));
     return all;
 }
 

@@ -1,0 +1,90 @@
+#include <gtest/gtest.h>
+
+#include "core/explain.hpp"
+#include "core/lifecycles/migration.hpp"
+
+namespace quorate {
+namespace {
+
+struct MigrationRules : testing::Test {
+    // The rules that answer when the tasks end like this, one after the other.
+    std::string after(const std::vector<TaskEnded>& ends) {
+        std::string rules;
+        for (const TaskEnded& ended : ends) {
+            const MigrationStep step = step_migration(now, ended);
+            now = step.next;
+            for (const RuleId rule : step.rules)
+                rules += (rules.empty() ? "" : " ") + rule_name(rule);
+        }
+        return rules;
+    }
+    static TaskEnded at(std::int64_t revision, Span took = {}) {
+        return {TaskOutcome::done, Revision{revision}, took};
+    }
+    void copy() { ASSERT_EQ(after({ok, ok, at(5)}), "G03 G02 G07"); }
+    void close() {
+        copy();
+        ASSERT_EQ(after({at(6), ok, at(7)}), "G12 G11 G13");
+    }
+
+    Migration now;
+    const TaskEnded ok{};
+    const TaskEnded failed{TaskOutcome::failed};
+    const TaskEnded compacted{TaskOutcome::needs_copy};
+};
+
+TEST_F(MigrationRules, ClientsSwitchAfterTheLastChangesAreCompared) {
+    close();
+    EXPECT_EQ(after({at(9), at(8), at(9), ok, at(9)}), "G17 G17 G18 G19 G20");
+}
+
+TEST_F(MigrationRules, AWriteBehindTheFenceReopensTheSource) {
+    close();
+    EXPECT_EQ(after({at(7), ok, at(8), ok}), "G18 G19 G16 G15 G14");
+    EXPECT_FALSE(now.task);
+}
+
+TEST_F(MigrationRules, ASourceThatCannotBeReopenedStaysMarkedAsClosing) {
+    close();
+    EXPECT_EQ(after({failed, failed}), "G15");
+    EXPECT_EQ(now.phase, MigrationPhase::closing);
+}
+
+TEST_F(MigrationRules, ATargetThatFallsBehindEndsTheCommand) {
+    copy();
+    EXPECT_EQ(
+        after({at(6, seconds(20)), at(7, seconds(30)), at(8, seconds(45)), at(9, seconds(60))}),
+        "G11 G11 G11 G10");
+}
+
+TEST_F(MigrationRules, OneLongOutageOfTheTargetIsAwaited) {
+    copy();
+    EXPECT_EQ(after({at(6, seconds(1)), at(7, minutes(3)), at(8, seconds(9)), at(9)}),
+              "G11 G11 G11 G12");
+}
+
+TEST_F(MigrationRules, ACompactedSourceIsCopiedFiveTimesAtMost) {
+    copy();
+    for (int again = 0; again < 4; ++again)
+        EXPECT_EQ(after({compacted, at(9)}), "G09 G06 G07");
+    EXPECT_EQ(after({compacted}), "G08");
+}
+
+TEST_F(MigrationRules, AfterAKillTheSourceIsReopenedBeforeAnythingElse) {
+    now = {MigrationPhase::closing, false};
+    EXPECT_EQ(after({ok, ok}), "G15 G14 G09 G06");
+    now = {MigrationPhase::closing, true};
+    EXPECT_EQ(after({ok, ok, ok}), "G15 G14 G09 G05 G04");
+}
+
+TEST_F(MigrationRules, AnAbortBeforeOrAfterTheMigrationLeavesTheTargetAlone) {
+    now = {MigrationPhase::planned, true};
+    EXPECT_EQ(after({ok}), "G01");
+    now = {MigrationPhase::done, true};
+    EXPECT_EQ(after({ok, ok}), "G21 G22 G23");
+    now = {MigrationPhase::aborted, false};
+    EXPECT_EQ(after({ok, failed}), "G24 G03");
+}
+
+}  // namespace
+}  // namespace quorate
