@@ -470,6 +470,7 @@ void add_sim_verbs(const Verb& program) {
     const Verb two = program.add_verb("diff", "where two lives begin to differ");
     two.add_option("LIFE", asked->lives, "two seeds or files").required().values(2);
     two.runs([asked] { return diff(*asked); });
+    add_migrations(program);
     add_xv(program);
 }
 

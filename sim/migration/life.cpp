@@ -1,0 +1,234 @@
+#include "sim/migration/life.hpp"
+
+#include <array>
+#include <string_view>
+
+#include "core/base/names.hpp"
+#include "core/engine/migration.hpp"
+#include "core/explain.hpp"
+#include "sim/kernel/streams.hpp"
+#include "sim/migration/kine_table.hpp"
+
+namespace quorate::sim {
+namespace {
+
+enum class Mishap : std::uint8_t {
+    kill,
+    signal,
+    full_disk,
+    lost_connection,
+    compaction,
+    slow_target,
+    unfenced_writer,
+    client_of_target,
+};
+
+class MigrationWorld final : MigrationPorts {
+  public:
+    MigrationWorld(std::uint64_t seed, TaskFlaw flaw) : random_(seed), flaw_(flaw) {
+        // Each life has some kinds of faults only, so that one kind can happen many times in a row.
+        for (std::uint64_t& percent : odds_)
+            percent = below(3) != 0 ? 0 : below(4) != 0 ? 8 : 70;
+        has_one_writer_ = below(3) == 0;
+    }
+
+    MigrationLife live() {
+        pass(seconds(5));
+        for (std::uint64_t left = below(5); left > 0; --left)
+            command(below(3) == 0);
+        odds_ = {};
+        const bool aborts = target_is_used_ || below(3) == 0;
+        command(aborts);
+        expect(phase_ == (aborts ? aborted : done), "a command failed without a fault");
+        return life_;
+    }
+
+  private:
+    using enum MigrationPhase;
+    static constexpr std::uint64_t keys = 40;
+    static constexpr std::size_t tasks_max = 2000;  // of one command
+    static constexpr Span between_writes = milliseconds(50);
+
+    std::uint64_t below(std::uint64_t bound) {
+        return random_.below(Streams::world, Purpose::fault, bound);
+    }
+    void print(std::string_view kind, std::string_view what) {
+        life_.story.append(kind).append(": ").append(what).append("\n");
+    }
+    bool happens(Mishap mishap) {
+        if (below(100) >= odds_[static_cast<std::size_t>(mishap)]) return false;
+        print("fault", name_of_enumerator(mishap));
+        return true;
+    }
+    void expect(bool holds, const char* otherwise) {
+        if (holds || !life_.broken.empty()) return;
+        life_.broken = otherwise;
+        print("broken", otherwise);
+    }
+
+    // Clients write to the source for this long.
+    void pass(Span time) {
+        for (std::int64_t left = time.us / between_writes.us; left > 0 && !is_closed_; --left) {
+            const bool deletes = below(3) == 0;
+            source_.begin(below(keys), deletes);
+            while (source_.has_writers() && (has_one_writer_ || below(3) != 0)) {
+                const bool commits = below(20) != 0;
+                source_.end(below(keys), commits);
+            }
+        }
+    }
+
+    void command(bool aborts) {
+        print("command", aborts ? "abort" : "apply");
+        const MigrationPhase before = phase_;
+        is_killed_ = reopening_failed_ = false;
+        journal_.clear();
+        time_of_write_ = milliseconds(happens(Mishap::slow_target) ? 120 : 10);
+        if (phase_ == planned && happens(Mishap::client_of_target)) use_target();
+        run_migration(phase_, aborts, *this);
+
+        expect(migration_replays(before, aborts, journal_), "the journal does not replay");
+        if (phase_ != closing && phase_ != reverting)
+            expect(is_closed_ == (phase_ == done), "the phase is wrong about the source");
+        else if (!is_killed_ && !reopening_failed_)
+            expect(!is_closed_, "the command left the source closed");
+        if (phase_ == aborted && !target_is_used_)
+            expect(target_.empty(), "abort left a copy in the target");
+        if (phase_ == done) use_target();
+        pass(seconds(1));
+    }
+
+    void use_target() {
+        target_[keys] = 1;
+        target_is_used_ = true;
+    }
+
+    // A killed command changes nothing more: its tasks fail, and it cannot save a phase.
+    bool dies() { return is_killed_ = is_killed_ || happens(Mishap::kill); }
+
+    Saved save(MigrationPhase phase) override {
+        if (dies()) return Saved::unknown;
+        if (happens(Mishap::full_disk)) return Saved::no;
+        phase_ = phase;
+        if (phase == done) {
+            source_.await_writers();
+            expect(target_ == source_.acknowledged(), "a key was lost or revived");
+            expect(reached_ == source_.newest(), "the revision differs");
+        }
+        return dies() ? Saved::unknown : Saved::yes;
+    }
+
+    void journal(const MigrationRecord& record) override {
+        journal_.push_back(record);
+        if (is_killed_) return;
+        for (const RuleId rule : record.rules) {
+            life_.rules.insert(rule);
+            print(rule_name(rule), because_of(rule));
+        }
+        is_killed_ = journal_.size() > tasks_max || record.ended.took > hours(1);
+        expect(!is_killed_, "the command does not end");
+    }
+
+    TaskEnded run(MigrationTask task) override {
+        TaskEnded ended{TaskOutcome::failed};
+        if (dies()) return ended;
+        disturb(task);
+        // A call may fail before or after it has taken effect.
+        if (!happens(Mishap::lost_connection)) ended = carry_out(task);
+        if (happens(Mishap::lost_connection)) ended.outcome = TaskOutcome::failed;
+        if (task == MigrationTask::reopen) reopening_failed_ = ended.outcome != TaskOutcome::done;
+        ended.stop_requested = happens(Mishap::signal);
+        return ended;
+    }
+
+    void disturb(MigrationTask task) {
+        pass(between_writes * static_cast<std::int64_t>(below(4)));
+        if (!is_closed_ && happens(Mishap::compaction)) source_.compact();
+        if (is_closed_ && happens(Mishap::unfenced_writer)) {
+            source_.begin(below(keys), false);
+            source_.await_writers();
+        }
+        const bool follows = task == MigrationTask::follow || task == MigrationTask::compare;
+        if (follows && happens(Mishap::client_of_target)) target_[keys] = 1;
+    }
+
+    static TaskEnded done_if(bool holds) {
+        return {holds ? TaskOutcome::done : TaskOutcome::failed};
+    }
+
+    TaskEnded carry_out(MigrationTask task) {
+        switch (task) {
+            case MigrationTask::check_target:
+                return done_if(target_.empty() || flaw_ == TaskFlaw::takes_any_target);
+            case MigrationTask::copy:
+                empty_target();
+                read_source();
+                pass(seconds(3));
+                return {TaskOutcome::done, Revision{reached_}};
+            case MigrationTask::follow: {
+                if (source_.compacted() > reached_ && flaw_ != TaskFlaw::ignores_compaction)
+                    return {TaskOutcome::needs_copy};
+                const Span took = time_of_write_ * read_source();
+                pass(took);
+                return {TaskOutcome::done, Revision{reached_}, took};
+            }
+            case MigrationTask::compare:
+                return done_if(target_ == read_ || flaw_ == TaskFlaw::skips_comparison);
+            case MigrationTask::close:
+                source_.await_writers();
+                is_closed_ = true;
+                return {TaskOutcome::done, Revision{source_.newest()}};
+            case MigrationTask::check_fence:
+                return {
+                    TaskOutcome::done,
+                    Revision{flaw_ == TaskFlaw::trusts_the_fence ? reached_ : source_.newest()}};
+            case MigrationTask::reopen:
+                is_closed_ = false;
+                return {};
+            case MigrationTask::empty_target:
+                empty_target();
+                return {};
+        }
+        return {};
+    }
+
+    void empty_target() {
+        expect(!target_is_used_, "data of the target's clients was replaced");
+        target_ = read_ = {};
+        reached_ = 0;
+    }
+
+    std::int64_t read_source() {
+        if (flaw_ != TaskFlaw::ignores_open_transactions) source_.await_writers();
+        source_.read(reached_, read_);
+        return source_.read(std::exchange(reached_, source_.newest()), target_);
+    }
+
+    Streams random_;
+    const TaskFlaw flaw_;
+    std::array<std::uint64_t, enumerators_of<Mishap>()> odds_{};  // in percent
+    MigrationLife life_;
+
+    KineTable source_;
+    bool has_one_writer_ = false;  // as SQLite: rows appear in the order of their ids
+    bool is_closed_ = false;
+    LiveKeys target_;
+    bool target_is_used_ = false;
+    Span time_of_write_;              // in the target
+    MigrationPhase phase_ = planned;  // as saved
+
+    // Of the command that runs.
+    LiveKeys read_;  // from the source; the real command keeps a hash of it
+    std::int64_t reached_ = 0;
+    std::vector<MigrationRecord> journal_;
+    bool is_killed_ = false;
+    bool reopening_failed_ = false;
+};
+
+}  // namespace
+
+MigrationLife live_migration(std::uint64_t seed, TaskFlaw flaw) {
+    return MigrationWorld(seed, flaw).live();
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,37 @@
+// One simulated migration from kine: the rules of the core, modelled stores, and an operator that
+// runs `apply` and `abort` while faults happen. Then the faults end, and one more command must
+// succeed. It checks that
+//   - when a migration is done, the target has every acknowledged write and no deleted key;
+//   - the source refuses writes exactly in the phases that say so, also after a kill;
+//   - a command that ends by itself leaves the source open, unless it is done or cannot reach it;
+//   - data that clients wrote to the target before or after a migration is never replaced;
+//   - every command ends, and its journal replays.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "core/model/rules.hpp"
+
+namespace quorate::sim {
+
+// A task that omits a part of its duty. Tests use these to show that the checks notice it.
+enum class TaskFlaw : std::uint8_t {
+    none,
+    ignores_open_transactions,
+    ignores_compaction,
+    trusts_the_fence,
+    skips_comparison,
+    takes_any_target,
+};
+
+struct MigrationLife {
+    std::string broken;  // the first promise that broke; empty: none
+    std::set<RuleId> rules;
+    std::string story;  // a line for each command, fault and decision
+};
+
+MigrationLife live_migration(std::uint64_t seed, TaskFlaw flaw = TaskFlaw::none);
+
+}  // namespace quorate::sim
