@@ -70,6 +70,10 @@ class EtcdSource final : public Source {
         const auto armed =
             client_->arm(before.member_id, etcd::AlarmKind::corrupt, source_deadline);
         if (!std::holds_alternative<Done>(armed)) return failure_of(armed, name_);
+        return closed_at();
+    }
+
+    Result<Revision> closed_at() override {
         const MemberStatus now = client_->status(source_deadline);
         if (!now.serves || !now.alarm_corrupt)
             return unavailable("did not confirm that it refuses writes", name_);

@@ -65,6 +65,13 @@ class KineSource final : public Source {
             return newest();
         });
     }
+    Result<Revision> closed_at() override {
+        const auto closed = is_closed();
+        if (!closed) return tl::unexpected(closed.error());
+        if (!*closed)
+            return refused("another client dropped the triggers that refuse writes", name_);
+        return persist<Revision>(longest_restart, [&] { return newest(); });
+    }
     Result<void> reopen() override {
         return persist<void>(longest_restart, [&] { return run_all(database_->dialect().reopen); });
     }

@@ -131,12 +131,14 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
         reached_ = change->revision;
         for (; change != end; ++change)
             see(revisions::key_of(*change), change->record);
+        if (clock::since_boot() >= leases_checked_ + seconds(1)) renew_leases(target);
     }
     return true;
 }
 
 void Repeater::renew_leases(etcd::Client& target) {
     constexpr std::int64_t part = 3;  // of its time, after which a lease is renewed
+    leases_checked_ = clock::since_boot();
     for (auto& [id, lease] : leases_) {
         const Instant now = clock::since_boot();
         if (lease.keys == 0 || (now - lease.renewed) * part < lease.time) continue;

@@ -49,6 +49,7 @@ class Repeater {
     Result<bool> write(etcd::Client& target, const std::vector<etcd::Change>& revision);
 
     Revision reached_;
+    Instant leases_checked_;  // since boot; a pass may take longer than a lease lives
     revisions::LogHash log_;
     std::map<std::int64_t, Lease> leases_;
     std::unordered_map<std::string, std::int64_t> leased_;  // keys that have a lease

@@ -41,6 +41,8 @@ class Source {
     // From now on it refuses every write, also after a restart, and can still be read. Returns its
     // newest revision. What was written before comes with news().
     virtual Result<Revision> close() = 0;
+    // Its newest revision, read again after close(). Fails when it is no longer closed.
+    virtual Result<Revision> closed_at() = 0;
     // Takes writes again. Does nothing when it is not closed.
     virtual Result<void> reopen() = 0;
     virtual Result<bool> is_closed() = 0;

@@ -4,6 +4,7 @@
 
 #include "adapters/local/desired.hpp"
 #include "adapters/local/record.hpp"
+#include "core/base/names.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration_state.hpp"
@@ -11,13 +12,6 @@
 
 namespace quorate::cli {
 namespace {
-
-Interrupted look_at(const MigrationState& state, const std::string& dir) {
-    return {"the migration from " + state.source.place,
-            state.phase == "closing" ? "at its end; the old store may refuse writes now"
-                                     : "while it was " + state.phase + "; the old store serves",
-            "quorate migrate apply --token " + state.token + dir, "quorate migrate abort" + dir};
-}
 
 std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout& layout,
                                    const std::string& dir) {
@@ -44,6 +38,17 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
 
 }  // namespace
 
+Interrupted interrupted_migration(const MigrationState& state, const std::string& dir) {
+    if (state.phase == MigrationPhase::reverting)
+        return {"the return to " + state.source.place, "which may still refuse writes",
+                "quorate migrate abort" + dir, ""};
+    return {"the migration from " + state.source.place,
+            is_switching(state) ? "at its end; the old store may refuse writes now"
+                                : "while it was " + std::string(name_of_enumerator(state.phase)) +
+                                      "; the old store serves",
+            "quorate migrate apply --token " + state.token + dir, "quorate migrate abort" + dir};
+}
+
 std::optional<Interrupted> find_interrupted(const local::Layout& layout) {
     const std::string dir = in_dir(layout);
     const auto migration = read_migration(layout);
@@ -52,7 +57,7 @@ std::optional<Interrupted> find_interrupted(const local::Layout& layout) {
     const bool restores = plan && plan->epoch != Epoch{};
     // Looked at last and only then: a command that starts just now would find the lock held.
     if ((!migrates && !restores) || is_held(layout.cluster() / "restore.lock")) return std::nullopt;
-    return migrates ? look_at(**migration, dir) : look_at(*plan, layout, dir);
+    return migrates ? interrupted_migration(**migration, dir) : look_at(*plan, layout, dir);
 }
 
 std::string render(const std::optional<Interrupted>& interrupted) {

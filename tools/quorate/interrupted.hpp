@@ -17,6 +17,10 @@ struct Interrupted {
     std::string go_back;  // empty: what there was before is not in place any more
 };
 
+// Of a migration that is under way. `dir`: the option that names the cluster.
+struct MigrationState;
+Interrupted interrupted_migration(const MigrationState& state, const std::string& dir);
+
 // nullopt: there is none, or its command still runs.
 std::optional<Interrupted> find_interrupted(const local::Layout& layout);
 

@@ -4,9 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include <atomic>
 #include <chrono>
-#include <csignal>
 #include <cstdlib>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -15,32 +13,30 @@
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/local/file_lock.hpp"
-#include "adapters/migration/hand_over.hpp"
 #include "adapters/migration/survey.hpp"
-#include "adapters/revisions/snapshot_writer.hpp"
+#include "core/base/names.hpp"
+#include "core/explain.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/agents.hpp"
-#include "tools/quorate/await.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/interrupted.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/member.hpp"
+#include "tools/quorate/migration_run.hpp"
 #include "tools/quorate/migration_source.hpp"
 #include "tools/quorate/migration_state.hpp"
 #include "tools/quorate/output.hpp"
 #include "tools/quorate/render.hpp"
-#include "tools/quorate/replace_content.hpp"
 #include "tools/quorate/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
 
 using Json = nlohmann::json;
-using migration::Source;
 
 struct MigrateArguments {
     std::string dir = default_dir();
@@ -51,26 +47,10 @@ struct MigrateArguments {
     MigrationSource source;
 };
 
-volatile std::sig_atomic_t interrupted = 0;
-void interrupt(int) { interrupted = 1; }
-
 // --- plan ------------------------------------------------------------------------------------
 
-// The new cluster gets other content, so it must have none of its own.
-Result<ServingMember> empty_cluster(const local::Layout& layout, const Json& status) {
-    auto member = serving_member(layout, status);
-    if (!member) return member;
-    const auto keys = member->client->keys("", ask_deadline);
-    const auto* found = std::get_if<std::vector<std::string>>(&keys);
-    if (found != nullptr && found->empty()) return member;
-    return refused(
-        "holds keys, which the migration would replace; use an empty cluster: quorate up "
-        "--dir ANOTHER",
-        layout.root());
-}
-
 // Else another cluster has taken it over.
-Exit must_take_writes(Source& source, const MigrationSource& place) {
+Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
     const auto closed = source.is_closed();
     if (!closed) return fail(Exit::usage, closed.error());
     if (!*closed) return Exit::ok;
@@ -143,7 +123,6 @@ Exit plan(const MigrateArguments& arguments) {
     MigrationState state;
     state.source = arguments.source;
     state.token = token_of(arguments.source, status);
-    state.phase = "planned";
     if (auto written = write_migration(layout, state); !written)
         return fail(Exit::failed, written.error());
     if (arguments.output == "json")
@@ -166,113 +145,18 @@ Exit plan(const MigrateArguments& arguments) {
 
 // --- apply -----------------------------------------------------------------------------------
 
-Result<void> enter(const local::Layout& layout, MigrationState& state, const std::string& phase) {
-    state.phase = phase;
-    return write_migration(layout, state);
+// Runs `apply` or `abort`.
+Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span timeout) {
+    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    auto source = open_source(state.source, scratch.path());
+    if (!source) return fail(Exit::usage, source.error());
+    if (!is_switching(state) && state.phase != MigrationPhase::done)
+        if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok)
+            return open;
+    const Exit ended = run_migration_command(layout, state, aborts, **source, timeout);
+    if (is_under_way(state)) std::cerr << render(interrupted_migration(state, in_dir(layout)));
+    return ended;
 }
-
-// Gives the new cluster this content instead of its own.
-Exit fill(const local::Layout& layout, MigrationState& state, Span timeout,
-          const RestoredVolume::Write& write) {
-    if (auto noted = enter(layout, state, "copying"); !noted)
-        return fail(Exit::failed, noted.error());
-    const auto setup = read_setup(layout.setup());
-    if (!setup) return fail(Exit::failed, setup.error());
-    if (!*setup) return fail(Exit::failed, layout.setup().string() + " is missing; run quorate up");
-    auto place = place_on_one_machine(layout, **setup);
-    if (!place) return fail(Exit::usage, place.error());
-    RestoredVolume volume(std::move(*place));
-    if (auto made = volume.prepare_unchanged(write); !made) return fail(Exit::failed, made.error());
-    const auto remember = [&](std::uint32_t replicas) {
-        state.replicas = replicas;
-        return write_migration(layout, state);
-    };
-    return replace_content(layout, volume,
-                           {"replaced-by-migration", state.replicas, remember, [] {}, timeout});
-}
-
-class Migration {
-  public:
-    Migration(const local::Layout& layout, MigrationState& state, Source& source, Span timeout)
-        : layout_(layout), state_(state), source_(source), timeout_(timeout) {}
-
-    Exit run() {
-        for (int attempt = 1;; ++attempt) {
-            if (const Exit copied = copy(); copied != Exit::ok) return copied;
-            const auto done = hand_over();
-            if (done) return finish(*done);
-            const Failure& why = done.error();
-            const bool must_copy_again = why.kind == FailureKind::refused &&
-                                         why.where == source_.name() && attempt < attempts_max;
-            if (!must_copy_again) return fail(Exit::failed, why);
-            warn(text_of(why) + "; copies it again");
-        }
-    }
-
-  private:
-    static constexpr int attempts_max = 5;
-
-    Exit copy() {
-        std::cout << "copying " << source_.name() << std::endl;
-        std::atomic<bool> is_copied = false;
-        std::atomic<bool> is_over = false;
-        // The first replica serves, and lets leases end, long before all of them do.
-        std::thread renewing([&] {
-            while (!is_over) {
-                std::this_thread::sleep_for(look_period);  // a lease that runs out sends no event
-                if (!is_copied) continue;
-                const auto member = leading_member(layout_, cluster_status(layout_));
-                if (member) repeater_->renew_leases(*member->client);
-            }
-        });
-        const Exit filled = fill(layout_, state_, timeout_, [&](const auto& to) -> Result<void> {
-            const auto newest = source_.copy(to);
-            if (!newest) return tl::unexpected(newest.error());
-            auto repeater = migration::Repeater::begin(to, *newest);
-            if (!repeater) return tl::unexpected(repeater.error());
-            repeater_ = std::move(*repeater);
-            is_copied = true;
-            return {};
-        });
-        is_over = true;
-        renewing.join();
-        return filled;
-    }
-
-    Result<migration::HandedOver> hand_over() {
-        if (auto noted = enter(layout_, state_, "following"); !noted)
-            return tl::unexpected(noted.error());
-        target_ = leading_member(layout_, cluster_status(layout_));
-        if (!target_) return tl::unexpected(target_.error());
-        std::cout << "the new cluster follows" << std::endl;
-        return migration::hand_over(source_, *repeater_, *target_->client, [&](const auto& now) {
-            if (interrupted != 0)
-                return Result<void>(refused("stopped; the old store was not changed", "migration"));
-            state_.revision = now.reached;
-            state_.changes_a_second = now.changes_a_second;
-            return enter(layout_, state_, now.closes ? "closing" : "following");
-        });
-    }
-
-    Exit finish(const migration::HandedOver& done) {
-        state_.revision = done.revision;
-        if (auto noted = enter(layout_, state_, "done"); !noted)
-            return fail(Exit::failed, noted.error());
-        // Without it, a key of Quorate's would stay in the cluster for ever.
-        static_cast<void>(target_->client->erase(migration::unused_revision_key, ask_deadline));
-        std::cout << source_.name() << " is at revision " << done.revision.value
-                  << " and refuses writes; the new cluster holds the same, and serves after "
-                  << done.stopped.us / 1000 << " ms" << std::endl;
-        return Exit::ok;
-    }
-
-    const local::Layout& layout_;
-    MigrationState& state_;
-    Source& source_;
-    Span timeout_;
-    std::optional<migration::Repeater> repeater_;
-    Result<ServingMember> target_ = refused("not looked for yet", "");
-};
 
 // Starts the control plane with its new etcd, while no client can write.
 Exit run_then(const std::string& command) {
@@ -315,24 +199,10 @@ Exit apply(const MigrateArguments& arguments) {
     if (!running) return fail(Exit::refused, running.error());
     auto state = planned(layout, arguments.token);
     if (!state) return state.error();
-    if (state->phase == "done")
+    if (state->phase == MigrationPhase::done)
         return arguments.then.empty() ? fail(Exit::refused, "this migration is done")
                                       : run_then(arguments.then);
-    // Later phases have put a copy there.
-    if (state->phase == "planned" || state->phase == "given up")
-        if (const auto target = empty_cluster(layout, cluster_status(layout)); !target)
-            return fail(Exit::refused, target.error());
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state->source, scratch.path());
-    if (!source) return fail(Exit::usage, source.error());
-    // An earlier try may have ended in the moment when the source took no writes.
-    if (state->phase == "closing")
-        if (auto reopened = (*source)->reopen(); !reopened)
-            return fail(Exit::failed, reopened.error());
-    if (const Exit open = must_take_writes(**source, state->source); open != Exit::ok) return open;
-    for (const int number : {SIGTERM, SIGINT})
-        std::signal(number, interrupt);
-    const Exit done = Migration(layout, *state, **source, *timeout).run();
+    const Exit done = drive(layout, *state, false, *timeout);
     return done == Exit::ok ? run_then(arguments.then) : done;
 }
 
@@ -349,17 +219,40 @@ Exit status(const MigrateArguments& arguments) {
     const MigrationState& now = **state;
     if (arguments.output == "json") {
         std::cout << json_lines({{"source", now.source.place},
-                                 {"phase", now.phase},
+                                 {"phase", name_of_enumerator(now.phase)},
                                  {"runs", is_held(layout.cluster() / "restore.lock")},
-                                 {"revision", now.revision.value},
-                                 {"changes_a_second", now.changes_a_second}})
+                                 {"revision", now.revision.value}})
                   << std::endl;
         return Exit::ok;
     }
-    std::cout << now.source.place << ": " << now.phase;
+    std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
     if (now.revision != Revision{}) std::cout << ", at revision " << now.revision.value;
     std::cout << "\n" << render(find_interrupted(layout)) << std::flush;
     return Exit::ok;
+}
+
+Exit explain_migration(const MigrateArguments& arguments) {
+    const local::Layout layout = home_at(arguments.dir);
+    const auto state = read_migration(layout);
+    if (!state) return fail(Exit::failed, state.error());
+    if (!*state) return fail(Exit::usage, layout.root().string() + ": has no migration");
+    bool replays = true;
+    for (const auto& [began_in, aborts, records, times] : (*state)->commands) {
+        std::cout << (aborts ? "abort" : "apply") << ", from phase " << name_of_enumerator(began_in)
+                  << ":\n";
+        for (std::size_t index = 0; index < records.size(); ++index) {
+            const std::string at = "  " + utc_stamp_ms(times[index]) + "  ";
+            const auto& [ended, rules] = records[index];
+            if (ended.outcome == TaskOutcome::failed) std::cout << at << "this step failed\n";
+            if (ended.stop_requested) std::cout << at << "interrupted\n";
+            for (const RuleId rule : rules)
+                std::cout << at << because_of(rule) << " (" << rule_name(rule) << ")\n";
+        }
+        replays &= migration_replays(began_in, aborts, records);
+    }
+    std::cout.flush();
+    return replays ? Exit::ok
+                   : fail(Exit::journal, "this release decides differently than the journal shows");
 }
 
 // Ends the `apply` that runs.
@@ -374,11 +267,6 @@ Result<void> end_running(const local::Layout& layout) {
         std::this_thread::sleep_for(std::chrono::milliseconds(100));  // it is not our child
     }
     return unavailable("is held by a command that does not end", lock);
-}
-
-Result<void> write_nothing(const std::filesystem::path& to) {
-    revisions::SnapshotWriter writer(to);
-    return writer.finish();
 }
 
 // An old store whose new cluster is gone.
@@ -405,30 +293,13 @@ Exit abort(const MigrateArguments& arguments) {
     if (!found) return fail(Exit::failed, found.error());
     if (!*found) return fail(Exit::usage, layout.root().string() + ": has no migration");
     MigrationState& state = **found;
-    const bool is_done = state.phase == "done";
-    if (is_done && arguments.token != state.token)
+    if (state.phase == MigrationPhase::done && arguments.token != state.token)
         return fail(
             Exit::refused,
             "this migration is done, and clients may have written to the new cluster since. "
             "To use the old store again without these writes, add --token " +
                 state.token);
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state.source, scratch.path());
-    if (!source) return fail(Exit::failed, source.error());
-    // Nothing has closed it before that.
-    if (is_done || state.phase == "closing")
-        if (auto reopened = (*source)->reopen(); !reopened)
-            return fail(Exit::failed, reopened.error());
-    if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok) return open;
-    std::cout << (*source)->name() << " takes writes as before" << std::endl;
-    if (is_under_way(state)) {
-        std::cout << "emptying the new cluster" << std::endl;
-        const Exit emptied = fill(layout, state, *timeout, write_nothing);
-        if (emptied != Exit::ok) return emptied;
-        state.replicas = 0;
-    }
-    const auto noted = enter(layout, state, "given up");
-    return noted ? Exit::ok : fail(Exit::failed, noted.error());
+    return drive(layout, state, true, *timeout);
 }
 
 Option add_source(const Verb& verb, MigrationSource& source) {
@@ -479,6 +350,10 @@ void add_migrate(const Verb& program) {
     const Verb shown = add("status", "how far it is");
     add_output(shown, arguments->output);
     shown.runs([arguments] { return status(*arguments); });
+
+    add("explain", "prints each decision of the last commands, with its rule").runs([arguments] {
+        return explain_migration(*arguments);
+    });
 
     const Verb aborted = add("abort", "ends it; the old store takes writes as before");
     aborted.add_option("--token", arguments->token, "only after it was done");

@@ -5,11 +5,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/local/layout.hpp"
 #include "adapters/migration/source.hpp"
 #include "core/base/ids.hpp"
+#include "core/engine/migration.hpp"
 
 namespace quorate::cli {
 
@@ -20,16 +22,26 @@ struct MigrationSource {
     std::string password_file;  // of a database
 };
 
+// The journal of one `apply` or `abort`.
+struct MigrationCommand {
+    MigrationPhase began_in = MigrationPhase::planned;
+    bool aborts = false;
+    std::vector<MigrationRecord> records;
+    std::vector<Instant> times;  // of each record, by the wall clock
+};
+
 struct MigrationState {
     MigrationSource source;
     std::string token;
-    std::string phase;           // planned, copying, following, closing, done, given up
+    MigrationPhase phase = MigrationPhase::planned;
     std::uint32_t replicas = 0;  // that the new cluster had before it was paused; 0: not paused yet
     Revision revision;           // that the new cluster has reached
-    double changes_a_second = 0;
+    std::vector<MigrationCommand> commands;  // the last ones, oldest first
 };
 
-// The old store may refuse writes, and the new cluster has a copy of it, or a part.
+// The source may refuse writes although the migration is not done.
+bool is_switching(const MigrationState& state);
+// A command has begun to change the source or the new cluster, and has not finished.
 bool is_under_way(const MigrationState& state);
 
 // nullopt: there is none.

@@ -1,0 +1,219 @@
+#include "tools/quorate/migration_run.hpp"
+
+#include <atomic>
+#include <csignal>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/migration/repeater.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
+#include "core/explain.hpp"
+#include "tools/quorate/agents.hpp"
+#include "tools/quorate/await.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/replace_content.hpp"
+
+namespace quorate::cli {
+namespace {
+
+volatile std::sig_atomic_t migration_is_interrupted = 0;
+
+class RealMigration final : MigrationPorts {
+  public:
+    RealMigration(const local::Layout& layout, MigrationState& state, migration::Source& source,
+                  Span timeout)
+        : layout_(layout), state_(state), source_(source), timeout_(timeout) {}
+
+    Exit run_command(bool aborts) {
+        auto& commands = state_.commands;
+        if (commands.size() >= commands_kept) commands.erase(commands.begin());
+        commands.push_back({state_.phase, aborts, {}, {}});
+        const MigrationPhase reached = run_migration(state_.phase, aborts, *this);
+        // Only the journal is new in it, which no later command depends on.
+        static_cast<void>(write_migration(layout_, state_));
+        if (reached != (aborts ? MigrationPhase::aborted : MigrationPhase::done))
+            return exit_ == Exit::ok ? Exit::failed : exit_;
+        if (aborts) {
+            std::cout << source_.name() << " takes writes as before" << std::endl;
+            return Exit::ok;
+        }
+        // Without it, a key of Quorate's would stay in the cluster for ever.
+        static_cast<void>(target_->erase(migration::unused_revision_key, ask_deadline));
+        std::cout << source_.name() << " is at revision " << state_.revision.value
+                  << " and refuses writes; the new cluster holds the same, and serves after "
+                  << (clock::since_boot() - closed_).us / 1000 << " ms" << std::endl;
+        return Exit::ok;
+    }
+
+  private:
+    static constexpr std::size_t commands_kept = 10;
+    static constexpr std::size_t records_kept = 1000;  // of each command
+    static constexpr Span wait_for_changes = milliseconds(50);
+
+    Saved save(MigrationPhase phase) override {
+        const MigrationPhase before = std::exchange(state_.phase, phase);
+        const auto written = write_migration(layout_, state_);
+        if (written) return Saved::yes;
+        state_.phase = before;
+        give_up(written.error());
+        return written.error().kind == FailureKind::unknown ? Saved::unknown : Saved::no;
+    }
+
+    void journal(const MigrationRecord& record) override {
+        if (MigrationCommand& own = state_.commands.back(); own.records.size() < records_kept) {
+            own.records.push_back(record);
+            own.times.push_back(clock::wall());
+        }
+        for (const RuleId rule : record.rules)
+            if (std::exchange(printed_, rule) != rule) std::cout << because_of(rule) << std::endl;
+    }
+
+    TaskEnded run(MigrationTask task) override {
+        TaskEnded ended = carry_out(task);
+        ended.stop_requested = migration_is_interrupted != 0;
+        return ended;
+    }
+
+    TaskEnded carry_out(MigrationTask task) {
+        switch (task) {
+            case MigrationTask::check_target: {
+                const auto empty = empty_cluster(layout_, cluster_status(layout_));
+                return empty ? TaskEnded{} : give_up(empty.error(), Exit::refused);
+            }
+            case MigrationTask::copy:
+                return copy();
+            case MigrationTask::follow:
+                return follow();
+            case MigrationTask::compare:
+                return end_of(repeater_->compare(*target_));
+            case MigrationTask::close:
+                closed_ = clock::since_boot();
+                return end_of(source_.close());
+            case MigrationTask::check_fence:
+                return end_of(source_.closed_at());
+            case MigrationTask::reopen:
+                return end_of(source_.reopen());
+            case MigrationTask::empty_target:
+                return fill([](const auto& to) { return revisions::SnapshotWriter(to).finish(); });
+        }
+        return {TaskOutcome::failed};
+    }
+
+    TaskEnded give_up(const Failure& why, Exit exit = Exit::failed) {
+        exit_ = fail(exit, why);
+        return {TaskOutcome::failed};
+    }
+    TaskEnded end_of(const Result<void>& done) {
+        return done ? TaskEnded{} : give_up(done.error());
+    }
+    TaskEnded end_of(const Result<Revision>& at) {
+        return at ? TaskEnded{TaskOutcome::done, *at} : give_up(at.error());
+    }
+
+    // Gives the new cluster this content instead of its own.
+    TaskEnded fill(const RestoredVolume::Write& write) {
+        const auto setup = read_setup(layout_.setup());
+        if (!setup) return give_up(setup.error());
+        if (!*setup) return give_up(refused("is missing; run quorate up", layout_.setup()).value());
+        auto place = place_on_one_machine(layout_, **setup);
+        if (!place) return give_up(place.error(), Exit::usage);
+        RestoredVolume volume(std::move(*place));
+        if (auto made = volume.prepare_unchanged(write); !made) return give_up(made.error());
+        const auto remember = [&](std::uint32_t replicas) {
+            state_.replicas = replicas;
+            return write_migration(layout_, state_);
+        };
+        exit_ = replace_content(
+            layout_, volume, {"replaced-by-migration", state_.replicas, remember, [] {}, timeout_});
+        return {exit_ == Exit::ok ? TaskOutcome::done : TaskOutcome::failed};
+    }
+
+    TaskEnded copy() {
+        std::atomic<bool> is_copied = false;
+        std::atomic<bool> is_over = false;
+        // The first replica serves, and lets leases end, long before all of them do.
+        std::thread renewing([&] {
+            while (!is_over) {
+                std::this_thread::sleep_for(look_period);  // a lease that runs out sends no event
+                if (!is_copied) continue;
+                const auto member = leading_member(layout_, cluster_status(layout_));
+                if (member) repeater_->renew_leases(*member->client);
+            }
+        });
+        const TaskEnded filled = fill([&](const auto& to) -> Result<void> {
+            const auto newest = source_.copy(to);
+            if (!newest) return tl::unexpected(newest.error());
+            auto repeater = migration::Repeater::begin(to, *newest);
+            if (!repeater) return tl::unexpected(repeater.error());
+            repeater_ = std::move(*repeater);
+            is_copied = true;
+            return {};
+        });
+        is_over = true;
+        renewing.join();
+        if (filled.outcome != TaskOutcome::done) return filled;
+        const auto leader = leading_member(layout_, cluster_status(layout_));
+        if (!leader) return give_up(leader.error());
+        target_ = leader->client;
+        return {TaskOutcome::done, state_.revision = repeater_->reached()};
+    }
+
+    TaskEnded follow() {
+        const auto needs_copy = [](const std::string& why) {
+            warn(why);
+            return TaskEnded{TaskOutcome::needs_copy};
+        };
+        const auto news = source_.news(wait_for_changes);
+        if (!news && news.error().kind == FailureKind::refused)
+            return needs_copy(text_of(news.error()));
+        if (!news) return give_up(news.error());
+        const Instant began = clock::since_boot();
+        const auto repeated = repeater_->repeat(*target_, *news);
+        if (!repeated) return give_up(repeated.error());
+        if (!*repeated)
+            return needs_copy(source_.name() + ": has a change that is too large for one request");
+        const Span took = clock::since_boot() - began;
+        state_.revision = repeater_->reached();
+        if (state_.phase == MigrationPhase::following) {
+            repeater_->renew_leases(*target_);
+            static_cast<void>(write_migration(layout_, state_));  // only for `migrate status`
+        }
+        return {TaskOutcome::done, state_.revision, took};
+    }
+
+    const local::Layout& layout_;
+    MigrationState& state_;
+    migration::Source& source_;
+    Span timeout_;
+    std::optional<migration::Repeater> repeater_;
+    std::shared_ptr<etcd::Client> target_;
+    Instant closed_;  // since boot
+    RuleId printed_{};
+    Exit exit_ = Exit::ok;  // of the last failure
+};
+
+}  // namespace
+
+Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
+                           migration::Source& source, Span timeout) {
+    for (const int number : {SIGTERM, SIGINT})
+        std::signal(number, [](int) { migration_is_interrupted = 1; });
+    return RealMigration(layout, state, source, timeout).run_command(aborts);
+}
+
+Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status) {
+    auto member = serving_member(layout, status);
+    if (!member) return member;
+    const auto keys = member->client->keys("", ask_deadline);
+    const auto* found = std::get_if<std::vector<std::string>>(&keys);
+    if (found != nullptr && found->empty()) return member;
+    return refused(
+        "holds keys, which the migration would replace; use an empty cluster: quorate up "
+        "--dir ANOTHER",
+        layout.root());
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,21 @@
+// One run of `migrate apply` or `migrate abort`: carries out the tasks that the rules of
+// core/lifecycles/migration.cpp give, on the real source and the cluster of a directory.
+#pragma once
+
+#include "adapters/local/layout.hpp"
+#include "adapters/migration/source.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/member.hpp"
+#include "tools/quorate/migration_state.hpp"
+
+namespace quorate::cli {
+
+// Prints its decisions and failures. SIGTERM and SIGINT end it after the current task, with the
+// source open. `timeout`: of each wait for the cluster.
+Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
+                           migration::Source& source, Span timeout);
+
+// A member that serves. Refused: the cluster holds keys, which a migration would replace.
+Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status);
+
+}  // namespace quorate::cli
