@@ -20,7 +20,7 @@ endif
 
 # Linked into the program, with all they need: a process that opens fifty shared libraries less starts in
 # half the time and keeps a sixth less memory. OpenSSL and zlib come with libcurl, which Debian has only as
-# a shared library. A sanitizer tells code that it does not know by the library that it is in.
+# a shared library. A sanitizer identifies code that it does not know by the library that it is in.
 archives = get_option('b_sanitize') == 'none'
 shared = ['ssl', 'crypto', 'z', 'dl', 'rt', 'atomic']
 linked = {}

@@ -115,7 +115,7 @@ struct Seen {
     }
     std::string operator()(const TimerFired&) const { return "time passed"; }
     std::string operator()(const StopRequested& seen) const {
-        return seen.desired_unread ? "asked to stop; the desired replicas are out of reach"
+        return seen.desired_unread ? "asked to stop; the desired replica count is unavailable"
                                    : "asked to stop";
     }
     std::string operator()(const RecoveryApproved& seen) const {
@@ -126,7 +126,7 @@ struct Seen {
                std::visit(Words{}, seen.result);
     }
     std::string operator()(const PeerReported& seen) const {
-        std::string text = "the agent of replica " + ordinal_text(seen.from) + " tells of itself";
+        std::string text = "the agent of replica " + ordinal_text(seen.from) + " reports its state";
         for (const auto& [ordinal, remembered] : seen.report.others)
             text += ", remembers replica " + ordinal_text(ordinal) + " at term " +
                     std::to_string(remembered.position.term.value) + " index " +

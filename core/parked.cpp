@@ -44,7 +44,7 @@ std::vector<Parked> parked_causes(const State& state) {
     }
     if (state.replica.phase == ReplicaPhase::rebuilding && !state.replica.reason.empty())
         causes.push_back({ParkedBy::rebuild, self, state.replica.reason,
-                          "remove the cause; the rebuild is tried again by itself"});
+                          "remove the cause; the rebuild is retried automatically"});
     if (is_unread(state))
         causes.push_back({ParkedBy::volume, self, why_unread(state), unread_disk_step});
     // The members go on serving, but no agent changes the membership.

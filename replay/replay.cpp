@@ -64,7 +64,7 @@ class Fold {
         }
         state_ = std::move(std::get<State>(decoded));
         if (state_.seq != snapshot->at)
-            diverge(snapshot->at, "the snapshot is of another event", numbered(snapshot->at),
+            diverge(snapshot->at, "the snapshot belongs to another event", numbered(snapshot->at),
                     numbered(state_.seq));
     }
 
@@ -146,7 +146,7 @@ class Fold {
                 ++verdict_.events;
                 return;
             }
-            verdict_.changed = {event.seq, "this release decides otherwise", picture(then),
+            verdict_.changed = {event.seq, "this release decides differently", picture(then),
                                 picture(now.decision)};
         }
         follow(state_, event, then);
@@ -155,7 +155,7 @@ class Fold {
     void compare(EventSeq at, const wire::JournalEntryView& entry, const Decision& decision) {
         const std::string bytes = wire::encode(decision);
         if (bytes != entry.decision) {
-            diverge(at, "the decision is another one", picture(entry.decision),
+            diverge(at, "the decision differs", picture(entry.decision),
                     picture(decision) + first_difference(entry.decision, bytes));
             return;
         }
@@ -172,7 +172,7 @@ class Fold {
             if (digests[i] == expected)
                 ++verdict_.events;
             else
-                verdict_.divergence = {at, "the state after it is another one",
+                verdict_.divergence = {at, "the resulting state differs",
                                        "digest " + hex_of(expected),
                                        "digest " + hex_of(digests[i])};
         }
@@ -217,7 +217,7 @@ std::string explain(const Verdict& verdict) {
         if (verdict.writers.size() > 1 || verdict.changed)
             text += "; from " + numbered(writer.at) + " on release " + writer.release;
     if (verdict.changed)
-        text += "; " + numbered(verdict.changed->at) + " is of another release, and " +
+        text += "; " + numbered(verdict.changed->at) + " is from another release, and " +
                 verdict.changed->what + "\n  then: " + verdict.changed->expected +
                 "\n  now:  " + verdict.changed->got;
     if (verdict.divergence) {

@@ -78,7 +78,7 @@ class Service final : public Agent::Service {
         followers_.push_back(&self);
         lock.unlock();
         writer->SendInitialMetadata();
-        EventSeq last = tell_recent(EventSeq{request->after()}, *writer);
+        EventSeq last = send_recent(EventSeq{request->after()}, *writer);
         lock.lock();
         while (!ending_ && !context->IsCancelled()) {
             if (self.waiting.empty()) {
@@ -148,7 +148,7 @@ class Service final : public Agent::Service {
   private:
     // The follower is registered before this call, so no decision is lost between these and the new
     // ones.
-    EventSeq tell_recent(EventSeq after, grpc::ServerWriter<Decision>& writer) {
+    EventSeq send_recent(EventSeq after, grpc::ServerWriter<Decision>& writer) {
         if (!handlers_.recent) return after;
         const auto recent = handlers_.recent(recent_max, std::nullopt);
         if (!recent) return after;

@@ -98,7 +98,7 @@ Result<std::optional<std::string>> read_file(const fs::path& path, std::uint64_t
         if (got < 0) return failed("read", errno, path);
         if (got == 0) return std::optional(std::move(bytes));
         bytes.append(part.data(), static_cast<std::size_t>(got));
-        if (bytes.size() > size_max) return refused("larger than it can be", path.string());
+        if (bytes.size() > size_max) return refused("larger than the size limit", path.string());
     }
 }
 

@@ -149,8 +149,10 @@ Result<std::string> free_name(const fs::path& directory, const std::string& pref
         std::string numbered = name + "-" + std::to_string(i);
         if (!present(directory / numbered)) return numbered;
     }
-    return refused("too much was set aside in one second for one reason; look at why",
-                   (directory / name).string());
+    return refused(
+        "too many directories were set aside for the same reason within one second; check the "
+        "agent's log",
+        (directory / name).string());
 }
 
 // Within one second the longer name is newer, so that -10 is newer than -2.

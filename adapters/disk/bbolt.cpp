@@ -236,7 +236,7 @@ class Walk {
     };
 
     Result<void> walk_page(std::uint64_t id, Bucket& bucket, int depth) {
-        if (depth > depth_max) return damaged(id, "is deeper in the tree than any can be");
+        if (depth > depth_max) return damaged(id, "exceeds the maximum tree depth");
         const auto image = read_page(id, static_cast<std::size_t>(depth));
         if (!image) return tl::unexpected(image.error());
         const Page page(*image, id * meta_.page_size);

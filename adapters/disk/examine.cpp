@@ -263,7 +263,7 @@ Result<void> measure_space(const fs::path& data_directory, DiskReport& report) {
         nearest = nearest.parent_path();
     struct statvfs facts {};
     if (::statvfs(nearest.empty() ? "." : nearest.c_str(), &facts) != 0) {
-        return failed("learn the free space", errno, nearest);
+        return failed("determine the free space", errno, nearest);
     }
     report.bytes_free.value = std::uint64_t{facts.f_bavail} * facts.f_frsize;
     auto used = allocated_below(data_directory / "member");

@@ -53,7 +53,7 @@ Result<void> refuse_mounts_in_data(const Volume& volume) {
     for (const fs::path& part : parts_of(volume))
         if (!fs::is_symlink(part, error) && !on_one_mount(part, part.parent_path()))
             return refused(
-                "is a mount point, and etcd can begin no new member in it; mount that disk at " +
+                "is a mount point, and etcd cannot create a new member in it; mount that disk at " +
                     data_directory_of(volume).string() + " instead",
                 part.string());
     return {};
@@ -113,8 +113,8 @@ Result<void> prepare(const Volume& volume) {
     return quorate::prepare_set_aside(etcd_of(volume));
 }
 
-// Copies the identity beside data that was set aside, so that a restore can tell whose it is. On a
-// full disk the copy is missing.
+// Copies the identity beside data that was set aside, so that a restore can identify its owner. On
+// a full disk the copy is missing.
 void leave_identity(const Volume& volume, const fs::path& folder) {
     if (const auto text = read_file(volume.root / "identity", identity_size_max); text && *text)
         static_cast<void>(replace_file(folder / "identity", **text).has_value());
@@ -196,7 +196,7 @@ Result<std::vector<Kept>> prune(const std::vector<Place>& places, const Retentio
 Result<bool> has_room(const fs::path& folder, Bytes wanted) {
     struct statvfs facts {};
     if (::statvfs(folder.c_str(), &facts) != 0)
-        return failed("learn the free space", errno, folder);
+        return failed("determine the free space", errno, folder);
     const bool has_inodes = facts.f_files == 0 || facts.f_favail >= inodes_wanted;
     return has_inodes && std::uint64_t{facts.f_bavail} * facts.f_frsize >= wanted.value;
 }
@@ -224,7 +224,7 @@ Result<void> delete_all(const Volume& volume, const std::vector<fs::path>& folde
     for (const fs::path& folder : folders)
         if (std::none_of(all->begin(), all->end(),
                          [&](const Kept& kept) { return kept.path == folder; }))
-            return refused("is nothing that was set aside; see quorate set-aside list",
+            return refused("is not a set-aside folder; see quorate set-aside list",
                            folder.string());
     for (const fs::path& folder : folders)
         if (auto removed = delete_kept(folder); !removed) return removed;
@@ -251,7 +251,7 @@ Result<void> refuse_without_room(const fs::path& data, const fs::path& directory
     if (!used) return tl::unexpected(used.error());
     std::error_code error;
     const fs::space_info space = fs::space(directory, error);
-    if (error) return failed("look for room on", error.value(), directory);
+    if (error) return failed("check the free space on", error.value(), directory);
     if (space.available >= *used * 2) return {};
     return refused(std::to_string(*used >> 20) + " MiB are to be copied, and " +
                        std::to_string(space.available >> 20) + " MiB are free",
@@ -317,7 +317,7 @@ Result<void> refuse_unfit(const fs::path& prepared) {
     if (report.in_use) return refused("the prepared directory is in use", prepared.string());
     if (report.shape == DiskShape::whole) return {};
     const std::string why = report.fault.empty() ? "WAL or db is missing" : report.fault;
-    return refused("the prepared directory is not whole: " + why, prepared.string());
+    return refused("the prepared directory is incomplete: " + why, prepared.string());
 }
 
 Result<void> adopt_prepared(const Volume& volume, const fs::path& prepared) {

@@ -37,7 +37,7 @@ Result<void> SnapshotFile::check_trailer() {
                            " bytes; take it again",
                        to_);
     if (hash_.finish() != tail_)
-        return unknown("the snapshot's SHA-256 does not agree; take it again", to_);
+        return unknown("the snapshot's SHA-256 does not match; take it again", to_);
     return {};
 }
 

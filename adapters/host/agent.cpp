@@ -55,7 +55,7 @@ constexpr int exit_ok = 0;
 constexpr int exit_failed = 1;
 constexpr int exit_journal = 6;
 
-constexpr Span jump_worth_telling = seconds(10);
+constexpr Span jump_worth_logging = seconds(10);
 
 constexpr Span stop_ask_period = seconds(1);
 // Longer than a call to any store takes.
@@ -125,7 +125,7 @@ class Agent {
           jump_timer_(loop_),
           ask_again_(loop_),
           stop_signals_(loop_, {SIGTERM, SIGINT}) {
-        journal_->on_record([this](const Record& record) { tell(record); });
+        journal_->on_record([this](const Record& record) { log_record(record); });
         if (config_.certificates)
             certificates_.emplace(
                 loop_, tasks_, *config_.certificates,
@@ -153,8 +153,8 @@ class Agent {
         // Posted first: what the store reports during the setup must come after this.
         former_start_ = engine_.state().facts.started_at;
         post(AgentStarted{settings_, random_number(), random_uuid()});
-        if (auto watched = watch_->start({[this](const auto& told) { desired_is(told); },
-                                          [this](const auto& told) { record_is(told); }});
+        if (auto watched = watch_->start({[this](const auto& incoming) { desired_is(incoming); },
+                                          [this](const auto& incoming) { record_is(incoming); }});
             !watched)
             return fail(watched.error(), exit_failed);
         if (auto served = serve_people(); !served) return fail(served.error(), exit_failed);
@@ -162,7 +162,7 @@ class Agent {
         pass_signals_on();
         await_jump();
         if (certificates_) certificates_->start();
-        tell_peers();
+        start_peer_exchange();
         outbox_.former_data().look();
         loop_.run();
         pages_.reset();
@@ -213,10 +213,10 @@ class Agent {
             log_->line(log::Level::warning, note);
         metrics_.state_is(engine_.state());
         publish();
-        peers_.tell_first_word();
+        peers_.send_first_report();
     }
 
-    void tell(const Record& record) {
+    void log_record(const Record& record) {
         metrics_.decided(record.decision);
         const std::string number = "event=" + std::to_string(record.event.seq.value) + " ";
         if (const auto* ended = std::get_if<CommandEnded>(&record.event.observation)) {
@@ -309,29 +309,32 @@ class Agent {
             then();
     }
 
-    void desired_is(const Result<std::optional<Desired>>& told) {
-        if (!told) {
-            complain(told.error());
-        } else if (*told && *told != desired_) {
-            desired_ = *told;
-            post(DesiredSeen{**told});
+    void desired_is(const Result<std::optional<Desired>>& incoming) {
+        if (!incoming) {
+            complain(incoming.error());
+        } else if (*incoming && *incoming != desired_) {
+            desired_ = *incoming;
+            post(DesiredSeen{**incoming});
         }
     }
 
-    void record_is(const Result<std::optional<ClusterRecord>>& told) {
+    void record_is(const Result<std::optional<ClusterRecord>>& incoming) {
         // A store that does not answer gives no information about the record (L8).
-        if (!told && told.error().kind != FailureKind::refused) return complain(told.error());
+        if (!incoming && incoming.error().kind != FailureKind::refused)
+            return complain(incoming.error());
         RecordSeen seen =
-            told ? RecordSeen{*told, {}}
-                 : RecordSeen{std::nullopt, told.error().where + ": " + told.error().what};
+            incoming
+                ? RecordSeen{*incoming, {}}
+                : RecordSeen{std::nullopt, incoming.error().where + ": " + incoming.error().what};
         // The core gets an unchanged record again if a late conflict has shown it an older one
         // since.
         const bool behind = engine_.state().facts.record_there.has_value();
-        if (told_record_ && *told_record_ == seen && !behind) return;
+        if (posted_record_ && *posted_record_ == seen && !behind) return;
         // The core already knows its own last write.
         const bool own = seen.record && engine_.state().facts.record == seen.record &&
-                         engine_.state().facts.record_unreadable.empty() && !behind && told_record_;
-        told_record_ = seen;
+                         engine_.state().facts.record_unreadable.empty() && !behind &&
+                         posted_record_;
+        posted_record_ = seen;
         if (!own) post(std::move(seen));
     }
 
@@ -362,10 +365,10 @@ class Agent {
     // while the stop counts as a restart, which costs no voter.
     void learn_what_a_stop_means() {
         stop_tasks_.run([this] {
-            auto told = store_->desired();
-            return std::function<void()>([this, told = std::move(told)] {
-                desired_is(told);
-                if (told) return post(StopRequested{});
+            auto incoming = store_->desired();
+            return std::function<void()>([this, incoming = std::move(incoming)] {
+                desired_is(incoming);
+                if (incoming) return post(StopRequested{});
                 if (clock::since_boot() >= stop_asked_at_ + config_.desired_wait) {
                     log_->line(log::Level::warning,
                                "cannot read the number of desired replicas: etcd is stopped as for "
@@ -388,7 +391,7 @@ class Agent {
     void await_jump() {
         jump_timer_.set(seconds(1), [this] {
             const Span jump = jumps_.jumped();
-            if (jump > jump_worth_telling || jump < Span{-jump_worth_telling.us})
+            if (jump > jump_worth_logging || jump < Span{-jump_worth_logging.us})
                 log_->line(log::Level::warning,
                            "the system clock jumped by " + std::to_string(jump.us / 1'000'000) +
                                " s; deadlines here are not affected, certificates may be");
@@ -432,8 +435,8 @@ class Agent {
         if (pages) {
             pages_ = std::move(*pages);
         } else {
-            log_->line(log::Level::warning,
-                       "no probes and metrics: " + pages.error().where + ": " + pages.error().what);
+            log_->line(log::Level::warning, "cannot serve probes and metrics: " +
+                                                pages.error().where + ": " + pages.error().what);
         }
         auto service = Service::start(config_, [this](std::string token) {
             loop_.post([this, token] { post(RecoveryApproved{token}); });
@@ -469,11 +472,12 @@ class Agent {
     }
 
     // An agent that cannot report to others still serves. Then the record alone decides.
-    void tell_peers() {
+    void start_peer_exchange() {
         if (config_.policy.peers_wait == Span{}) return;
-        if (auto told = peers_.start(engine_.state().facts); !told)
-            log_->line(log::Level::warning, "no exchange with other agents: " + told.error().where +
-                                                ": " + told.error().what);
+        if (auto exchanging = peers_.start(engine_.state().facts); !exchanging)
+            log_->line(log::Level::warning,
+                       "no exchange with other agents: " + exchanging.error().where + ": " +
+                           exchanging.error().what);
     }
 
     Peers::Own own() {
@@ -532,7 +536,7 @@ class Agent {
     std::unique_ptr<Service> service_;
     std::vector<Observation> waiting_;
     std::optional<Desired> desired_;
-    std::optional<RecordSeen> told_record_;
+    std::optional<RecordSeen> posted_record_;
     std::string complained_;
     std::string last_step_;  // step_in()
     // Since boot: when another agent last reported, or when no report was expected.

@@ -7,10 +7,10 @@
 namespace quorate::host {
 
 Backup::Backup(Loop& loop, Tasks& tasks, BackupSpec spec,
-               std::function<void(log::Level, const std::string&)> tell)
+               std::function<void(log::Level, const std::string&)> log_line)
     : tasks_(tasks),
       spec_(std::move(spec)),
-      program_(loop, spec_.program, SideProgram::Hooks{std::move(tell), [] {}}) {}
+      program_(loop, spec_.program, SideProgram::Hooks{std::move(log_line), [] {}}) {}
 
 void Backup::run(bool wanted) {
     state_.clear();

@@ -23,7 +23,7 @@ class Backup {
   public:
     // To be used on the thread that runs the loop. `tasks` must be stopped before this ends.
     Backup(Loop& loop, Tasks& tasks, BackupSpec spec,
-           std::function<void(log::Level, const std::string&)> tell);
+           std::function<void(log::Level, const std::string&)> log_line);
 
     void run(bool wanted);
     // Reads the program's state anew, if it runs; report() shows it later.

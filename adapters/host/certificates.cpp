@@ -99,7 +99,7 @@ void Certificates::checked(const Result<void>& renewed,
     for (const auto& [name, validity] : found) {
         const auto before = found_.find(name);
         if (before != found_.end() && before->second.end != validity.end)
-            hooks_.tell(log::Level::info, "certificates: " + name + ".crt is renewed");
+            hooks_.log_line(log::Level::info, "certificates: " + name + ".crt is renewed");
         hooks_.ends(name, validity.end);
         for (const Instant at : {validity.due, validity.end})
             if (at > wall) due_at_ = std::min(due_at_, at);
@@ -108,7 +108,7 @@ void Certificates::checked(const Result<void>& renewed,
     // Logs each reason once. The metrics always show when each certificate expires.
     const std::string why = renewed ? "" : renewed.error().where + ": " + renewed.error().what;
     if (why != complained_ && !why.empty())
-        hooks_.tell(log::Level::error, "certificates: not renewed: " + why);
+        hooks_.log_line(log::Level::error, "certificates: not renewed: " + why);
     complained_ = why;
     checked_at_ = clock::since_boot();
     next_at_ = checked_at_ + (renewed ? spec_.period : std::min(spec_.period, soon));

@@ -36,7 +36,7 @@ CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<s
 class Certificates {
   public:
     struct Hooks {
-        std::function<void(log::Level, const std::string&)> tell;
+        std::function<void(log::Level, const std::string&)> log_line;
         std::function<void(const std::string& name, Instant wall)> ends;
     };
 

@@ -66,7 +66,8 @@ Condition member(const State& state, const ConditionExtras& extras) {
         if (own.serves) return no_member("InDoubt", "its content may differ from the others'");
         if (own.learner) return no_member("Learner", "a learner that catches up with the leader");
         if (own.answers)
-            return no_member("NotServing", "etcd runs, and no linearizable read through it ends");
+            return no_member("NotServing",
+                             "etcd is running, but linearizable reads do not complete");
     }
     return no_member(reason_for(replica.phase), extras.last_step);
 }

@@ -95,9 +95,10 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra) {
     }
     const auto quota = value_of(quota_flag, extra);
     if (quota && !whole_number(*quota))
-        return refused("--quota-backend-bytes: \"" + *quota +
-                           "\" is not a number of bytes; etcd knows no units: 4 GiB are 4294967296",
-                       "extraArgs");
+        return refused(
+            "--quota-backend-bytes: \"" + *quota +
+                "\" is not a number of bytes; etcd accepts no units: 4 GiB is 4294967296",
+            "extraArgs");
     return {};
 }
 

@@ -126,9 +126,9 @@ Durable Journaling::commit(std::span<const Record> records) {
         failure_ = appended.error().what + " (" + appended.error().where + ")";
         return Durable::no;
     }
-    if (told_)
+    if (listener_)
         for (const Record& record : records)
-            told_(record);
+            listener_(record);
     return Durable::yes;
 }
 
@@ -153,7 +153,7 @@ std::string Journaling::begin_anew(const State& state) {
         journal::open_after(state.seq, chain, wire::encode(state), options, clock::wall());
     if (!opened) {
         failure_ = opened.error().what + " (" + opened.error().where + ")";
-        return "the journal was deleted, and cannot be begun anew: " + failure_;
+        return "the journal was deleted, and cannot be recreated: " + failure_;
     }
     journal_ = std::move(*opened);
     since_snapshot_ = 0;

@@ -36,7 +36,7 @@ class Journaling final : public JournalPort {
 
     const std::string& failure() const { return failure_; }
     const journal::Source& source() const { return *journal_; }
-    void on_record(std::function<void(const Record&)> told) { told_ = std::move(told); }
+    void on_record(std::function<void(const Record&)> listener) { listener_ = std::move(listener); }
 
   private:
     std::string begin_anew(const State& state);
@@ -55,7 +55,7 @@ class Journaling final : public JournalPort {
     std::uint64_t since_snapshot_ = 0;
     std::optional<Instant> gone_since_;  // since boot
     std::string failure_;
-    std::function<void(const Record&)> told_;
+    std::function<void(const Record&)> listener_;
 };
 
 }  // namespace quorate::host

@@ -51,16 +51,16 @@ std::vector<std::string> names_of(const std::string& host) {
     return names;
 }
 
-enum class Heard { address, no_such_name, failure, nothing };
+enum class DnsReply { address, no_such_name, failure, nothing };
 
-Heard query(const std::string& name) {
+DnsReply query(const std::string& name) {
     // A server that failed and one that did not answer give the same code. Only the time differs.
     const Instant begun = clock::since_boot();
     std::array<unsigned char, NS_PACKETSZ> reply{};
     const int size = ::res_nquery(&_res, name.c_str(), ns_c_in, ns_t_a, reply.data(), reply.size());
-    if (size >= 0 || h_errno == NO_DATA) return Heard::address;  // or one of the other family
-    if (h_errno == HOST_NOT_FOUND) return Heard::no_such_name;
-    return clock::since_boot() < begun + seconds(1) ? Heard::failure : Heard::nothing;
+    if (size >= 0 || h_errno == NO_DATA) return DnsReply::address;  // or one of the other family
+    if (h_errno == HOST_NOT_FOUND) return DnsReply::no_such_name;
+    return clock::since_boot() < begun + seconds(1) ? DnsReply::failure : DnsReply::nothing;
 }
 
 }  // namespace
@@ -73,11 +73,11 @@ LookedUp look_up(const std::string& host, Wanted wanted) {
     if (is_number(host)) return {};
     bool denied = false;
     for (const std::string& name : names_of(host)) {
-        const Heard heard = query(name);
-        denied = denied || heard == Heard::no_such_name;
-        if (heard == Heard::address || (denied && wanted == Wanted::an_answer)) return {};
+        const DnsReply reply = query(name);
+        denied = denied || reply == DnsReply::no_such_name;
+        if (reply == DnsReply::address || (denied && wanted == Wanted::an_answer)) return {};
         // The server would not answer for the next name either.
-        if (heard == Heard::nothing) return {Lookup::no_answer, "no name server answers"};
+        if (reply == DnsReply::nothing) return {Lookup::no_answer, "no name server answers"};
     }
     return {Lookup::no_answer, denied ? "there is no such name" : "the name servers fail"};
 }
@@ -100,7 +100,7 @@ LookedUp Names::find(const std::string& host) const {
     const bool published = clock::since_boot() >= begun_ + own_.published_within;
     if (found.lookup == Lookup::no_answer || !published) return found;
     const LookedUp own = look_(own_.host, Wanted::an_address);
-    if (own.lookup == Lookup::told) return found;
+    if (own.lookup == Lookup::answered) return found;
     return {Lookup::no_answer, "nor does this replica, " + own_.host + " (" + own.why +
                                    "), as without the headless Service"};
 }

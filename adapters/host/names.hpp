@@ -15,12 +15,12 @@
 namespace quorate::host {
 
 enum class Lookup {
-    told,       // DNS gave an address, or answered that there is no such name
+    answered,   // DNS gave an address, or answered that there is no such name
     no_answer,  // no name server answers, or it has failed itself
 };
 
 struct LookedUp {
-    Lookup lookup = Lookup::told;
+    Lookup lookup = Lookup::answered;
     std::string why;  // for no_answer
 };
 enum class Wanted {
@@ -58,7 +58,7 @@ class Names {
 
   private:
     struct Known {
-        Lookup lookup = Lookup::told;
+        Lookup lookup = Lookup::answered;
         Instant at;  // since boot; zero: never
     };
     LookedUp find(const std::string& host) const;

@@ -76,13 +76,13 @@ std::string line_of(const RuleHit& hit) {
 
 std::vector<Notice> notices_of(const Decision& decision, Ordinal self) {
     std::vector<Notice> notices;
-    const std::string who = "replica " + std::to_string(self.value) + ": ";
+    const std::string subject = "replica " + std::to_string(self.value) + ": ";
     for (const RuleHit& hit : decision.hits)
         if (const auto step = step_of(hit))
-            notices.push_back({step->kind, step->about, step->reason, who + line_of(hit)});
+            notices.push_back({step->kind, step->about, step->reason, subject + line_of(hit)});
     for (const Command& command : decision.commands)
         if (const auto step = std::visit(StepOf{}, command.body))
-            notices.push_back({step->kind, step->about, step->reason, who + explain(command)});
+            notices.push_back({step->kind, step->about, step->reason, subject + explain(command)});
     return notices;
 }
 

@@ -1,4 +1,4 @@
-// Selects the steps of an agent that are reported to people who do not read its log.
+// Selects the steps of an agent that are reported outside its log.
 #pragma once
 
 #include <vector>

@@ -174,7 +174,7 @@ struct Outbox::Carry {
                     self->hooks_.log("etcd's data was set aside to " + moved->string());
                     for (const std::filesystem::path& link : links)
                         self->hooks_.log(link.string() +
-                                         " was a link; etcd makes it anew as a folder, on the disk "
+                                         " was a link; etcd recreates it as a folder, on the disk "
                                          "of the rest of its data");
                 }
                 self->ended(ended_with(id, moved, Refusal::disk, Nothing{}));
@@ -215,8 +215,8 @@ struct Outbox::Carry {
     }
     void operator()(const WriteRecord& body) const {
         auto* self = &box;
-        box.store_tasks_.run([self, id = command.id, body, told = box.hooks_.desired()] {
-            if (body.record.rebuild && self->others_are_desired(told))
+        box.store_tasks_.run([self, id = command.id, body, assumed = box.hooks_.desired()] {
+            if (body.record.rebuild && self->others_are_desired(assumed))
                 return std::function<void()>(
                     [self, id] { self->ended(not_as_assumed(id, other_number)); });
             auto swapped = self->store_.swap(body);
@@ -265,9 +265,9 @@ struct Outbox::Carry {
     }
     void operator()(const RemoveMember& body) const {
         under_authority(body.via, body.fence,
-                        [self = &box, told = box.hooks_.desired(), member = body.member_id,
+                        [self = &box, assumed = box.hooks_.desired(), member = body.member_id,
                          d = deadline](etcd::Client& client, CommandId id) {
-                            if (self->others_are_desired(told))
+                            if (self->others_are_desired(assumed))
                                 return not_as_assumed(id, other_number);
                             return answered(id, client.remove(member, d));
                         });
@@ -369,9 +369,9 @@ bool Outbox::still_fenced(Fence fence) const {
 }
 
 // No member is removed because of an old number: the store itself is asked (S12).
-bool Outbox::others_are_desired(const std::optional<Desired>& told) const {
+bool Outbox::others_are_desired(const std::optional<Desired>& assumed) const {
     const auto now = store_.desired();
-    return !now || *now != told;
+    return !now || *now != assumed;
 }
 
 void Outbox::start_etcd(const Command& command, const StartEtcd& start) {

@@ -68,7 +68,7 @@ class Outbox final : public OutboxPort {
     void acquired(const Command& command, const AcquireAuthority& acquire);
     void renew_later();
     bool still_fenced(Fence fence) const;
-    bool others_are_desired(const std::optional<Desired>& told) const;
+    bool others_are_desired(const std::optional<Desired>& assumed) const;
 
     Loop& loop_;
     const AgentConfig& config_;

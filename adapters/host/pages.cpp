@@ -21,7 +21,7 @@ http::Page probe_page(std::string_view path, const State& state, const MemberSta
                       Beside beside) {
     if (path == "/livez" || path == "/startupz") return {200, "ok\n"};
     if (path == "/readyz") return readiness(state, own, beside);
-    return {404, "there are /livez /readyz /startupz /metrics /status\n"};
+    return {404, "available paths: /livez /readyz /startupz /metrics /status\n"};
 }
 
 }  // namespace quorate::host

@@ -48,9 +48,9 @@ Result<void> Peers::start(const Facts& facts) {
     peer::Handlers handlers;
     handlers.report = [this] { return next_report(); };
     handlers.came_from = hooks_.came_from;
-    handlers.heard = [this](Ordinal from, const PeerReport& report) {
+    handlers.on_report = [this](Ordinal from, const PeerReport& report) {
         keep(from, report);
-        loop_.post([this, from, report] { tell_core(from, report); });
+        loop_.post([this, from, report] { post_to_core(from, report); });
     };
     handlers.doubted = [this](peer::Doubt why, const std::string& what) {
         loop_.post([this, why, what] { doubt(peer::name_of(why), what); });
@@ -80,7 +80,7 @@ void Peers::ask_again() {
     if (started_ && !asked_.empty()) tick();
 }
 
-void Peers::tell_first_word() {
+void Peers::send_first_report() {
     if (started_ && !founded_ && hooks_.founded(lineage_)) tick();
 }
 
@@ -122,8 +122,9 @@ void Peers::renew() {
 // Only this thread changes `self_` and `content_`.
 bool Peers::due(Ordinal ordinal, const Target& target) const {
     if (target.under_way) return false;
-    if (target.told_content != without_growth(content_) || target.told_reach != reach_) return true;
-    if (asked_.contains(ordinal) || !target.told || *target.told != self_) return true;
+    if (target.reported_content != without_growth(content_) || target.reported_reach != reach_)
+        return true;
+    if (asked_.contains(ordinal) || !target.reported || *target.reported != self_) return true;
     return clock::since_boot() >= target.reported_at + config_.policy.heartbeat_period;
 }
 
@@ -137,13 +138,15 @@ void Peers::exchange(Ordinal ordinal) {
     target.under_way = true;
     tasks_.run([this, ordinal, client = target.client, report = std::move(*report)] {
         auto answer = client->exchange(report, exchange_deadline);
-        return std::function<void()>([this, ordinal, told = report, answer = std::move(answer)] {
-            answered(ordinal, told, answer);
-        });
+        return std::function<void()>(
+            [this, ordinal, reported = report, answer = std::move(answer)] {
+                answered(ordinal, reported, answer);
+            });
     });
 }
 
-void Peers::answered(Ordinal ordinal, const PeerReport& told, const Result<PeerReport>& answer) {
+void Peers::answered(Ordinal ordinal, const PeerReport& reported,
+                     const Result<PeerReport>& answer) {
     Target& target = targets_[ordinal];
     target.under_way = false;
     if (!answer) {
@@ -151,12 +154,12 @@ void Peers::answered(Ordinal ordinal, const PeerReport& told, const Result<PeerR
             doubt("not-believed", answer.error().where + ": " + answer.error().what);
         return;
     }
-    target.told = told.self;
-    target.told_content = without_growth(told.content);
-    target.told_reach = told.reach;
+    target.reported = reported.self;
+    target.reported_content = without_growth(reported.content);
+    target.reported_reach = reported.reach;
     target.reported_at = clock::since_boot();
     keep(ordinal, *answer);
-    tell_core(ordinal, *answer);
+    post_to_core(ordinal, *answer);
 }
 
 // Keeps only what a peer reports about itself, not what it remembers of other peers.
@@ -165,9 +168,9 @@ void Peers::keep(Ordinal from, const PeerReport& report) {
     if (report.lineage == lineage_) remember(others_[from], report.self);
 }
 
-void Peers::tell_core(Ordinal from, const PeerReport& report) {
+void Peers::post_to_core(Ordinal from, const PeerReport& report) {
     if (!started_) return;
-    hooks_.heard(from);
+    hooks_.on_report(from);
     Target& target = targets_[from];
     const Instant now = clock::since_boot();
     const bool asked = asked_.erase(from) > 0;

@@ -43,7 +43,7 @@ class Peers {
         std::function<std::optional<Lineage>(const Lineage& last_reported)> founded;
         std::function<void(Observation)> post;
         std::function<void(std::string)> warn;
-        std::function<void(Ordinal)> heard = [](Ordinal) {};
+        std::function<void(Ordinal)> on_report = [](Ordinal) {};
         std::function<void(const char*)> refused = [](const char*) {};  // counted by reason
         // On the thread of peer::Server; see its Handlers.
         std::function<void(Ordinal, std::string)> came_from = [](Ordinal, std::string) {};
@@ -64,14 +64,14 @@ class Peers {
     // Asks again at once: an agent that has not answered yet may run by now.
     void ask_again();
     // Sends the first report since the start as soon as there is one.
-    void tell_first_word();
+    void send_first_report();
 
   private:
     struct Target {
         std::shared_ptr<peer::Client> client;
-        std::optional<Remembered> told;            // the last report that it accepted
-        std::optional<ContentFound> told_content;  // the same, without values that only grow
-        std::optional<Reach> told_reach;
+        std::optional<Remembered> reported;            // the last report that it accepted
+        std::optional<ContentFound> reported_content;  // the same, without values that only grow
+        std::optional<Reach> reported_reach;
         Instant reported_at;
         std::optional<PeerReport> posted;
         Instant posted_at;
@@ -82,9 +82,9 @@ class Peers {
     void renew();
     bool due(Ordinal ordinal, const Target& target) const;
     void exchange(Ordinal ordinal);
-    void answered(Ordinal ordinal, const PeerReport& told, const Result<PeerReport>& answer);
+    void answered(Ordinal ordinal, const PeerReport& reported, const Result<PeerReport>& answer);
     void keep(Ordinal from, const PeerReport& report);
-    void tell_core(Ordinal from, const PeerReport& report);
+    void post_to_core(Ordinal from, const PeerReport& report);
     void doubt(const char* why, const std::string& what);
     std::optional<PeerReport> next_report();
 

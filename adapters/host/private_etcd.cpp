@@ -133,7 +133,7 @@ Result<std::unique_ptr<PrivateEtcd>> PrivateEtcd::start(const Options& options, 
     const Instant give_up = clock::since_boot() + deadline;
     while (!(*client)->status(seconds(1)).serves) {
         (*run)->turn();
-        if ((*run)->exit()) return ended("the private etcd ended", *(*run)->exit(), options.data);
+        if ((*run)->exit()) return ended("the private etcd exited", *(*run)->exit(), options.data);
         if (clock::since_boot() > give_up)
             return unknown("the private etcd does not serve in time", options.data);
     }
@@ -148,10 +148,10 @@ Result<fs::path> restore_tool(const fs::path& etcd, Version version) {
     const bool old_layout = version < Version{3, 6, 0};
     for (const fs::path& directory : {beside, fs::path("/usr/bin"), fs::path("/usr/local/bin")})
         if (old_layout && fs::exists(directory / "etcdctl")) return directory / "etcdctl";
-    return refused(std::string("neither etcdutl nor a fitting etcdctl is beside the etcd binary; "
-                               "put ") +
-                       (old_layout ? "etcdctl" : "etcdutl") + " of the same release there",
-                   beside);
+    return refused(
+        std::string("neither etcdutl nor a compatible etcdctl is beside the etcd binary; put ") +
+            (old_layout ? "etcdctl" : "etcdutl") + " of the same release there",
+        beside);
 }
 
 Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member, Span deadline) {
@@ -173,7 +173,7 @@ Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member
     while (!(*run)->exit() && clock::since_boot() < give_up)
         (*run)->turn();
     const auto exit = (*run)->exit();
-    if (!exit) return unknown("the restore did not end in time", tool);
+    if (!exit) return unknown("the restore did not finish in time", tool);
     if (exit->status != 0 || exit->signal != 0)
         return ended(tool.filename().string() + " failed", *exit, member.to);
     return {};

@@ -34,14 +34,14 @@ void Prober::stop() {
 void Prober::forget(Ordinal ordinal) {
     const auto found = targets_.find(ordinal.value);
     if (found == targets_.end()) return;
-    found->second.told.reset();
-    found->second.told_list.reset();
+    found->second.posted.reset();
+    found->second.posted_list.reset();
     found->second.outdated = found->second.under_way;
 }
 
 void Prober::ask_anew() {
     for (auto& [ordinal, target] : targets_) {
-        target.told.reset();
+        target.posted.reset();
         target.outdated = target.under_way;
         ask(Ordinal{ordinal});
     }
@@ -54,7 +54,7 @@ void Prober::ask_now(Ordinal ordinal) {
 void Prober::tick() {
     bool all_serve = true;
     for (auto& [ordinal, target] : targets_) {
-        if (!target.told || !target.told->serves) all_serve = false;
+        if (!target.posted || !target.posted->serves) all_serve = false;
         ask(Ordinal{ordinal});
     }
     // While a member does not serve, probes more often: a start, or the last step of a learner,
@@ -121,22 +121,22 @@ void Prober::answered(Ordinal ordinal, const MemberStatus& status, std::optional
     const MemberStatus before = std::exchange(latest_[ordinal.value], status);
     // The member no longer answers. First posts how far it had come, which was not posted while it
     // only grew (S8).
-    if (before.answers && !status.answers && target.told && *target.told != before)
+    if (before.answers && !status.answers && target.posted && *target.posted != before)
         post_(ReplicaProbed{ordinal, before});
     if (due(target, status)) {
-        target.told = status;
+        target.posted = status;
         target.posted_at = clock::since_boot();
         post_(ReplicaProbed{ordinal, status});
     }
-    if (list && target.told_list != list) {
-        target.told_list = list;
+    if (list && target.posted_list != list) {
+        target.posted_list = list;
         post_(MembersSeen{*list});
     }
     if (std::exchange(target.again, false)) ask(ordinal);
 }
 
 bool Prober::due(const Target& target, const MemberStatus& status) const {
-    const bool changed = !target.told || without_growth(*target.told) != without_growth(status);
+    const bool changed = !target.posted || without_growth(*target.posted) != without_growth(status);
     return changed || clock::since_boot() >= target.posted_at + settings_.policy.heartbeat_period;
 }
 

@@ -43,8 +43,8 @@ class Prober {
 
   private:
     struct Target {
-        std::optional<MemberStatus> told;
-        std::optional<MemberList> told_list;
+        std::optional<MemberStatus> posted;
+        std::optional<MemberList> posted_list;
         Instant posted_at;
         bool under_way = false;
         bool again = false;

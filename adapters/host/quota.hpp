@@ -20,7 +20,7 @@ Bytes quota_in_force(const std::vector<std::string>& arguments);
 
 struct QuotaChoice {
     std::vector<std::string> arguments;  // for etcd, in addition to the given ones
-    std::string told;                    // one line for a person; empty: no problem
+    std::string warning;                 // one line for a person; empty: no problem
 };
 // A quota that the user has set stays, with a warning when it is too large. Otherwise, when etcd's
 // default does not fit the volume, a quota that fits is set.

@@ -98,7 +98,7 @@ struct Service::Shared {
                 state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
             if (!made || made->token != token)
                 return refused(
-                    "the token is not of the present plan; run quorate recover plan again",
+                    "the token does not match the current plan; run quorate recover plan again",
                     "recover");
             if (state.facts.desired && survivor_is_scaled_away(*made, *state.facts.desired)) {
                 const std::uint32_t best = made->survivors.front().ordinal.value;

@@ -34,38 +34,38 @@ constexpr Span tick = milliseconds(1);
 
 // clang-format off
 constexpr Key keys[] = {
-    {"probe_period",         &Policy::probe_period,         milliseconds(10), "how often each replica's client port is asked"},
-    {"heartbeat_period",     &Policy::heartbeat_period,     milliseconds(10), "an unchanged answer is still reported this often"},
-    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "a member silent for so long is replaced"},
-    {"stability_window",     &Policy::stability_window,     none, "a change that etcd refused for lack of health is asked again after"},
-    {"restart_backoff_min",  &Policy::restart_backoff_min,  tick, "first wait before etcd, or a control plane beside it, is started again"},
-    {"restart_backoff_max",  &Policy::restart_backoff_max,  tick, "longest wait before etcd, or a control plane beside it, is started again"},
-    {"retry_period",         &Policy::retry_period,         tick, "a refused or unknown command is looked at again after"},
+    {"probe_period",         &Policy::probe_period,         milliseconds(10), "how often each replica's client port is probed"},
+    {"heartbeat_period",     &Policy::heartbeat_period,     milliseconds(10), "how often an unchanged probe result is reported"},
+    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "how long a member may be silent before it is replaced"},
+    {"stability_window",     &Policy::stability_window,     none, "delay before retrying a change that etcd refused as unhealthy"},
+    {"restart_backoff_min",  &Policy::restart_backoff_min,  tick, "initial delay before restarting etcd or the control plane"},
+    {"restart_backoff_max",  &Policy::restart_backoff_max,  tick, "maximum delay before restarting etcd or the control plane"},
+    {"retry_period",         &Policy::retry_period,         tick, "delay before retrying a command that was refused or whose outcome is unknown"},
     {"catch_up_period",      &Policy::catch_up_period,      tick, "how often a learner's content is compared"},
-    {"learner_stuck_after",  &Policy::learner_stuck_after,  tick, "a learner without progress gives up the only slot"},
-    {"quorum_lost_after",    &Policy::quorum_lost_after,    tick, "no member served for so long: quorum is lost"},
-    {"survivors_wait",       &Policy::survivors_wait,       none, "better survivors may return before the cluster parks"},
+    {"learner_stuck_after",  &Policy::learner_stuck_after,  tick, "how long a learner may make no progress before it loses the only learner slot"},
+    {"quorum_lost_after",    &Policy::quorum_lost_after,    tick, "how long the cluster may have no serving member before quorum counts as lost"},
+    {"survivors_wait",       &Policy::survivors_wait,       none, "how long to wait for better survivors before the cluster parks"},
     {"hash_check_period",    &Policy::hash_check_period,    tick, "how often the voters' content is compared"},
     {"high_water_period",    &Policy::high_water_period,    tick, "how stale the recorded high-water mark may be"},
-    {"authority_ttl",        &Policy::authority_ttl,        milliseconds(100), "authority not renewed for so long is free"},
-    {"authority_stagger",    &Policy::authority_stagger,    none, "head start of the agent beside etcd's leader"},
-    {"command_deadline",     &Policy::command_deadline,     milliseconds(100), "a command without an answer is unknown after"},
-    {"stop_grace",           &Policy::stop_grace,           none, "from SIGTERM to SIGKILL of etcd"},
-    {"desired_wait",         &Choices::desired_wait,        none, "an agent that is asked to end asks so long how many replicas are desired, then stops etcd as for a restart"},
-    {"control_plane_grace",  &Choices::control_plane_grace, none, "from SIGTERM to SIGKILL of a control plane beside etcd"},
-    {"peers_wait",           &Policy::peers_wait,           none, "a start waits so long for what other agents remember of its volume; 0s: none is asked"},
+    {"authority_ttl",        &Policy::authority_ttl,        milliseconds(100), "how long the authority lease lasts without renewal"},
+    {"authority_stagger",    &Policy::authority_stagger,    none, "head start of the leader's agent when agents compete for authority"},
+    {"command_deadline",     &Policy::command_deadline,     milliseconds(100), "how long to wait for a command before its outcome counts as unknown"},
+    {"stop_grace",           &Policy::stop_grace,           none, "time between SIGTERM and SIGKILL for etcd"},
+    {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
+    {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
+    {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits for other agents' reports on its volume before starting etcd; 0s skips the check"},
     {"peers_over",           &Choices::peers_over,          none, "how agents reach each other: by unix sockets in D/cluster, or by tcp on a port of their own"},
-    {"grace_period",         &Choices::grace_period,        none, "from SIGTERM to SIGKILL of an agent"},
-    {"agent_backoff_min",    &Choices::agent_backoff_min,   tick, "first wait before an agent is started again"},
-    {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "longest wait before an agent is started again"},
+    {"grace_period",         &Choices::grace_period,        none, "time between SIGTERM and SIGKILL for an agent"},
+    {"agent_backoff_min",    &Choices::agent_backoff_min,   tick, "initial delay before restarting an agent"},
+    {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "maximum delay before restarting an agent"},
     {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
     {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "size of one agent's journal"},
-    {"etcd_arguments",       &Choices::etcd_arguments,      none, "more arguments of etcd; what quorate manages is refused"},
-    {"backup_store",         &Choices::backup_store,        none, "a continuous backup goes to this store; up --backup sets it"},
-    {"backup_schedule",      &Choices::backup_schedule,     none, "the backup takes a new snapshot then: 6h after the last one, @daily, or 0 3 * * * as in cron; none: each day"},
+    {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
+    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; up --backup sets it"},
+    {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: 6h after the last one, @daily, or 0 3 * * * as in cron; none: each day"},
     {"backup_keep",          &Choices::backup_keep,         none, "the backup deletes snapshots that these rules do not keep"},
-    {"backup_drill",         &Choices::backup_drill,        none, "a drill restores the newest snapshot then, and throws it away: 7d after the last one, or 0 4 * * 0 as in cron; needs room for the database twice and memory for a second etcd"},
-    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "the backup is encrypted to these public keys of age"},
+    {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: 7d after the last one, or 0 4 * * 0 as in cron; needs room for the database twice and memory for a second etcd"},
+    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "age public keys to encrypt the backup with"},
 };
 // clang-format on
 
@@ -91,7 +91,7 @@ Result<void> put(std::uint32_t& field, const Key& key, const std::string& value)
     const char* end = value.data() + value.size();
     const auto [at, error] = std::from_chars(value.data(), end, number);
     if (error != std::errc() || at != end || number == 0)
-        return bad_value(key.name, value, "a whole number from 1 on");
+        return bad_value(key.name, value, "a whole number of at least 1");
     field = number;
     return {};
 }
@@ -180,7 +180,7 @@ Result<void> set_entry(Choices& choices, const std::filesystem::path& file, cons
     const std::string where = place(file, key.Mark());
     if (!key.IsScalar()) return refused("a key is not a plain word", where);
     if (!seen.insert(key.Scalar()).second)
-        return refused("key " + key.Scalar() + " is there twice; keep one", where);
+        return refused("key " + key.Scalar() + " appears twice; keep one", where);
     const auto text = value_of(value);
     if (!text) return refused("the value of " + key.Scalar() + " is not a plain value", where);
     auto done = set(choices, key.Scalar(), *text);
@@ -235,9 +235,9 @@ Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file) 
     } catch (const YAML::BadFile&) {
         return refused("cannot be read", file);
     } catch (const YAML::Exception& fault) {
-        return refused("is not YAML: " + fault.msg +
-                           "; write a value that begins with @ or * in quotes",
-                       place(file, fault.mark));
+        return refused(
+            "is not YAML: " + fault.msg + "; write a value that begins with @ or * in quotes",
+            place(file, fault.mark));
     }
 }
 

@@ -55,7 +55,8 @@ void SideProgram::start() {
     started_at_ = clock::since_boot();
     if (!child) return start_later(child.error().where + ": " + child.error().what);
     child_ = std::move(*child);
-    hooks_.tell(log::Level::info, spec_.name + ": started, pid " + std::to_string(child_->pid()));
+    hooks_.log_line(log::Level::info,
+                    spec_.name + ": started, pid " + std::to_string(child_->pid()));
     hooks_.changed();
 }
 
@@ -63,7 +64,7 @@ void SideProgram::ended(const ChildExit& exit) {
     kill_timer_.cancel();
     child_.reset();
     if (!std::exchange(stopping_, false)) return start_later("ended by itself, " + text_of(exit));
-    hooks_.tell(log::Level::info, spec_.name + ": stopped, " + text_of(exit));
+    hooks_.log_line(log::Level::info, spec_.name + ": stopped, " + text_of(exit));
     hooks_.changed();
     for (const auto& then : std::exchange(when_away_, {}))
         then();
@@ -75,8 +76,8 @@ void SideProgram::start_later(const std::string& why) {
     // After so long a run, this is a new failure and not a repetition of the last one.
     if (clock::since_boot() >= started_at_ + spec_.backoff.max) failures_in_a_row_ = 0;
     const Span wait = with_jitter(backoff(spec_.backoff, ++failures_in_a_row_));
-    hooks_.tell(log::Level::warning,
-                spec_.name + ": " + why + "; started again in " + seconds_of(wait));
+    hooks_.log_line(log::Level::warning,
+                    spec_.name + ": " + why + "; started again in " + seconds_of(wait));
     hooks_.changed();
     backing_off_ = true;
     start_timer_.set(wait, [this] {
@@ -96,8 +97,9 @@ void SideProgram::stop(std::function<void()> then) {
     static_cast<void>(child_->signal(SIGTERM).has_value());
     kill_timer_.set(spec_.grace, [this] {
         if (!stopping_) return;
-        hooks_.tell(log::Level::warning, spec_.name + ": still runs " + seconds_of(spec_.grace) +
-                                             " after SIGTERM: killed");
+        hooks_.log_line(
+            log::Level::warning,
+            spec_.name + ": still runs " + seconds_of(spec_.grace) + " after SIGTERM: killed");
         static_cast<void>(child_->signal(SIGKILL).has_value());
     });
 }

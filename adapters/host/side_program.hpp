@@ -36,7 +36,7 @@ enum class EtcdUse { usable, not_usable };
 class SideProgram {
   public:
     struct Hooks {
-        std::function<void(log::Level, const std::string&)> tell;
+        std::function<void(log::Level, const std::string&)> log_line;
         std::function<void()> changed;  // running() or exits() changed
     };
 

@@ -10,7 +10,7 @@ std::string unresolved_step(const Facts& facts,
         if (status.unresolved && ordinal < addresses.size())
             names += (names.empty() ? "" : ", ") + addresses[ordinal].name;
     if (names.empty()) return "";
-    return "mend DNS first: replica " + std::to_string(facts.settings.self.value) +
+    return "fix DNS first: replica " + std::to_string(facts.settings.self.value) +
            " cannot look up " + names;
 }
 

@@ -1,4 +1,4 @@
-// The replicas whose hosts could not be looked up, for people who look at a cluster during a DNS
+// The replicas whose hosts could not be looked up, for diagnosing a cluster during a DNS
 // outage: a replica must not be given up only because DNS does not resolve its host.
 #pragma once
 

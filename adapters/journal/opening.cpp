@@ -129,7 +129,7 @@ Verdict read_records(const Store& store, const Anchors& anchors, Verdict verdict
         if (record.seq != *seq) return damaged("record " + number(*seq) + " is moved");
         const auto anchor = anchors.chains.find(*seq);
         if (anchor != anchors.chains.end() && anchor->second != record.chain)
-            return damaged("snapshot " + number(*seq) + " is of another history");
+            return damaged("snapshot " + number(*seq) + " belongs to another history");
         verdict.extent.last = *seq;
         verdict.extent.chain = record.chain;
         verdict.extent.content.value += at->key().size() + at->value().size();
@@ -245,7 +245,7 @@ void remove_oldest_set_aside(const WorkDirectory& journal) {
 tl::unexpected<Failure> cannot_open(const Status& status, const fs::path& path) {
     if (is_in_use(status))
         return refused("the journal is in use by a running process (" + status.ToString() +
-                           "); end it first, or read it with open_read_only",
+                           "); stop it first, or read it with open_read_only",
                        path.string());
     return unavailable("cannot open the journal: " + status.ToString(), path.string());
 }

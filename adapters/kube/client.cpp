@@ -70,7 +70,7 @@ std::size_t keep(char* data, std::size_t size, std::size_t count, void* to) {
 // The lines of a stream: one JSON document per line.
 struct Lines {
     std::string rest;
-    std::function<void(const std::string&)> told;
+    std::function<void(const std::string&)> on_line;
 };
 std::size_t split(char* data, std::size_t size, std::size_t count, void* to) {
     auto& lines = *static_cast<Lines*>(to);
@@ -79,7 +79,7 @@ std::size_t split(char* data, std::size_t size, std::size_t count, void* to) {
     std::size_t begin = 0;
     for (std::size_t end; (end = lines.rest.find('\n', begin)) != std::string::npos;
          begin = end + 1)
-        lines.told(lines.rest.substr(begin, end - begin));
+        lines.on_line(lines.rest.substr(begin, end - begin));
     lines.rest.erase(0, begin);
     return size * count;
 }
@@ -339,7 +339,7 @@ Result<Answer> Client::watch(const Resource& resource, const std::string& resour
     curl_easy_setopt(handle.get(), CURLOPT_XFERINFODATA, const_cast<std::atomic<bool>*>(&stop));
     const CURLcode code = curl_easy_perform(handle.get());
     if (stop) return Answer{200, {}, {}};
-    if (!lines.rest.empty() && !refusal) lines.told(lines.rest);
+    if (!lines.rest.empty() && !refusal) lines.on_line(lines.rest);
     if (refusal) return std::move(*refusal);
     auto answer = connections_->ended(handle.get(), code, call, error, "{}");
     if (code == CURLE_OK) connections_->give_back(std::move(handle));

@@ -74,9 +74,9 @@ void PodConditions::are(std::vector<Condition> now) {
     changed_.notify_all();
 }
 
-bool PodConditions::told() const {
+bool PodConditions::published() const {
     const std::lock_guard lock(mutex_);
-    return wanted_ == told_;
+    return wanted_ == published_;
 }
 
 std::uint32_t PodConditions::failures() const {
@@ -94,7 +94,7 @@ void PodConditions::run() {
     Span retry;
     std::unique_lock lock(mutex_);
     for (;;) {
-        changed_.wait(lock, [this] { return stopping_ || wanted_ != told_; });
+        changed_.wait(lock, [this] { return stopping_ || wanted_ != published_; });
         if (stopping_) return;
         Span wait = failures_ == 0 ? pace_.settle : retry;
         if (written_at_ != Instant{})
@@ -107,11 +107,11 @@ void PodConditions::run() {
         if (done) {
             failures_ = 0;
             retry = Span{};
-            told_ = wanted;
+            published_ = wanted;
         } else {
             ++failures_;
             retry = std::clamp(retry * 2, pace_.retry_min, pace_.retry_max);
-            told_.clear();  // the outcome is unknown, so all are written again
+            published_.clear();  // the outcome is unknown, so all are written again
         }
     }
 }

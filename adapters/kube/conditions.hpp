@@ -41,7 +41,7 @@ class PodConditions final : public Conditions {
     ~PodConditions() override;
 
     void are(std::vector<Condition> now) override;
-    bool told() const;               // the pod has all present conditions
+    bool published() const;          // the pod has all present conditions
     std::uint32_t failures() const;  // failed calls in a row
 
   private:
@@ -62,7 +62,7 @@ class PodConditions final : public Conditions {
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<Condition> wanted_;
-    std::vector<Condition> told_;
+    std::vector<Condition> published_;
     std::uint32_t failures_ = 0;
     bool stopping_ = false;
     std::thread thread_;

@@ -38,7 +38,8 @@ bool is_silent(const Result<Answer>& answer) {
     return !answer || (!answer->ok() && answer->status != 404);
 }
 
-Result<std::optional<Authority>> told_by(const Result<Answer>& answer, const Resource& resource) {
+Result<std::optional<Authority>> authority_from(const Result<Answer>& answer,
+                                                const Resource& resource) {
     if (!answer) return tl::unexpected(answer.error());
     if (answer->status == 404) return std::optional<Authority>();
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
@@ -49,12 +50,12 @@ Result<std::optional<Authority>> told_by(const Result<Answer>& answer, const Res
 
 // A volume with an earlier step of the same authority takes this one. A volume with a later step
 // keeps it, because the Secret is an old copy.
-Result<void> take(const fs::path& dir, const std::optional<Authority>& own, const Authority& told,
-                  const Resource& resource) {
-    if (own == told) return {};
-    if (!own || pki::follows(told, *own)) return pki::write_authority(dir, told);
-    if (pki::follows(*own, told)) return {};
-    return refused("is of another authority than " + to_text(resource) +
+Result<void> take(const fs::path& dir, const std::optional<Authority>& own,
+                  const Authority& in_secret, const Resource& resource) {
+    if (own == in_secret) return {};
+    if (!own || pki::follows(in_secret, *own)) return pki::write_authority(dir, in_secret);
+    if (pki::follows(*own, in_secret)) return {};
+    return refused("belongs to a different certificate authority than " + to_text(resource) +
                        "; put the Secret back that this volume was made with, or move the "
                        "directory away to take the new one",
                    dir);
@@ -135,21 +136,22 @@ Result<void> ensure_authority(const Client& client, const Names& names, const fs
         answer = client.create(resource, secret, deadline);
         if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
     }
-    const auto told = told_by(answer, resource);
-    if (!told) return tl::unexpected(told.error());
-    if (!*told) return unavailable("was deleted a moment ago", to_text(resource));
-    return take(dir, *own, **told, resource);
+    const auto in_secret = authority_from(answer, resource);
+    if (!in_secret) return tl::unexpected(in_secret.error());
+    if (!*in_secret) return unavailable("was deleted a moment ago", to_text(resource));
+    return take(dir, *own, **in_secret, resource);
 }
 
 Result<void> take_authority(const Client& client, const Names& names, const fs::path& dir,
                             Span deadline) {
     const Resource resource = authority_secret_of(names);
-    const auto told = told_by(client.get(resource, Read::quorum, deadline), resource);
-    if (!told) return tl::unexpected(told.error());
-    if (!*told) return refused("is gone; an agent that starts puts it back", to_text(resource));
+    const auto in_secret = authority_from(client.get(resource, Read::quorum, deadline), resource);
+    if (!in_secret) return tl::unexpected(in_secret.error());
+    if (!*in_secret)
+        return refused("is gone; an agent that starts puts it back", to_text(resource));
     const auto own = pki::read_authority(dir);
     if (!own) return tl::unexpected(own.error());
-    return take(dir, *own, **told, resource);
+    return take(dir, *own, **in_secret, resource);
 }
 
 }  // namespace quorate::kube

@@ -47,12 +47,12 @@ Result<void> ObjectWatch::start(StoreNews news) {
     return {};
 }
 
-void ObjectWatch::tell(Result<std::optional<Desired>> desired) {
+void ObjectWatch::deliver(Result<std::optional<Desired>> desired) {
     loop_.post([alive = std::weak_ptr(news_), desired = std::move(desired)] {
         if (const auto news = alive.lock()) news->desired(desired);
     });
 }
-void ObjectWatch::tell(Result<std::optional<ClusterRecord>> record) {
+void ObjectWatch::deliver(Result<std::optional<ClusterRecord>> record) {
     loop_.post([alive = std::weak_ptr(news_), record = std::move(record)] {
         if (const auto news = alive.lock()) news->record(record);
     });
@@ -82,14 +82,14 @@ void ObjectWatch::follow_record() {
         if (!listed || !listed->ok()) {
             Failure failure = failed(listed, resource);
             failure.kind = FailureKind::unavailable;
-            tell(Result<std::optional<ClusterRecord>>(tl::unexpected(std::move(failure))));
+            deliver(Result<std::optional<ClusterRecord>>(tl::unexpected(std::move(failure))));
             if (!pause(wait)) return;
             wait = std::min(wait * 2, longest_pause);
             continue;
         }
         wait = first_pause;
         const Json& items = field(listed->body, "/items");
-        tell(store_->saw(items.empty() ? Json() : items.front()));
+        deliver(store_->saw(items.empty() ? Json() : items.front()));
         std::string version = text_field(listed->body, "/metadata/resourceVersion");
         // Continues from the last version until the server has forgotten it.
         while (!stop_) {
@@ -99,7 +99,7 @@ void ObjectWatch::follow_record() {
                 [this, &version](Event event, const Json& object) {
                     version = text_field(object, "/metadata/resourceVersion", version);
                     if (event == Event::bookmark) return;
-                    tell(store_->saw(event == Event::deleted ? Json() : object));
+                    deliver(store_->saw(event == Event::deleted ? Json() : object));
                 });
             // After a watch that lasted, the next one starts at once. Watches that end early are
             // started at growing intervals, whichever side ends them.
@@ -112,7 +112,7 @@ void ObjectWatch::follow_record() {
             if (ended && !ended->ok() && ended->status != 410) {
                 Failure failure = failure_of(*ended, resource);
                 failure.kind = FailureKind::unavailable;
-                tell(Result<std::optional<ClusterRecord>>(tl::unexpected(std::move(failure))));
+                deliver(Result<std::optional<ClusterRecord>>(tl::unexpected(std::move(failure))));
                 wanted = ended->retry_after;
             }
             if (!pause(std::max(wait_to_watch, wanted))) return;
@@ -139,13 +139,13 @@ void ObjectWatch::look_at_desired() {
                 uid = now;
                 generation = at;
                 auto desired = desired_in(answer->body, names_);
-                tell(desired ? Result<std::optional<Desired>>(*desired)
-                             : Result<std::optional<Desired>>(tl::unexpected(desired.error())));
+                deliver(desired ? Result<std::optional<Desired>>(*desired)
+                                : Result<std::optional<Desired>>(tl::unexpected(desired.error())));
             }
         } else if (!answer || answer->status != 404) {
             Failure failure = failed(answer, resource);
             failure.kind = FailureKind::unavailable;
-            tell(Result<std::optional<Desired>>(tl::unexpected(std::move(failure))));
+            deliver(Result<std::optional<Desired>>(tl::unexpected(std::move(failure))));
             wait = std::min(wait * 2, longest_pause * 3);
         }
         if (!pause(wait)) return;

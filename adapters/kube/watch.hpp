@@ -30,8 +30,8 @@ class ObjectWatch final : public StoreWatch {
   private:
     void follow_record();
     void look_at_desired();
-    void tell(Result<std::optional<Desired>> desired);
-    void tell(Result<std::optional<ClusterRecord>> record);
+    void deliver(Result<std::optional<Desired>> desired);
+    void deliver(Result<std::optional<ClusterRecord>> record);
     // False: this object is destroyed.
     bool pause(Span span);
     Span with_jitter(Span span);

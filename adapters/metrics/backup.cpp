@@ -19,16 +19,15 @@ struct BackupMetrics::Families {
     prometheus::Registry registry;
     prometheus::Gauge& snapshot =
         time("quorate_backup_snapshot_timestamp_seconds", "when the last snapshot was taken");
-    prometheus::Gauge& stored =
-        time("quorate_backup_stored_timestamp_seconds", "all changes before it are in the store");
-    prometheus::Gauge& proven =
-        time("quorate_backup_proven_timestamp_seconds",
-             "when the backup was last equal to a member by etcd's own hash");
+    prometheus::Gauge& stored = time("quorate_backup_stored_timestamp_seconds",
+                                     "time up to which all changes are in the store");
+    prometheus::Gauge& proven = time("quorate_backup_proven_timestamp_seconds",
+                                     "when the backup's hash last matched a member's");
     prometheus::Gauge& drill = time("quorate_backup_drill_timestamp_seconds",
                                     "when a drill last restored the newest snapshot");
     prometheus::Gauge& drill_failed = prometheus::BuildGauge()
                                           .Name("quorate_backup_drill_failed")
-                                          .Help("1 when the last drill did not restore it")
+                                          .Help("1 when the last restore drill failed")
                                           .Register(registry)
                                           .Add({});
     prometheus::Gauge& snapshot_size = prometheus::BuildGauge()

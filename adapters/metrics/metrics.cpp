@@ -34,10 +34,10 @@ struct Metrics::Families {
     prometheus::Gauge& authority =
         gauge("quorate_authority", "1 while this agent may change membership");
     prometheus::Gauge& parked = gauge("quorate_parked", "1 while the agent waits for a person");
-    prometheus::Gauge& desired = gauge("quorate_desired_replicas", "replicas that are desired");
+    prometheus::Gauge& desired = gauge("quorate_desired_replicas", "desired number of replicas");
     prometheus::Gauge& peers_silent =
         gauge("quorate_peers_silent_seconds",
-              "how long no other agent has reported to this one, while others are desired");
+              "time since the last report from another agent, if other replicas are desired");
     prometheus::Gauge& event = gauge("quorate_event_seq", "number of the last journaled event");
     prometheus::Family<prometheus::Counter>& rules =
         counters("quorate_rules_total", "rules taken, by id and verdict");
@@ -84,7 +84,7 @@ void Metrics::control_plane_is(bool running, std::uint32_t exits) {
         .Set(running ? 1 : 0);
     families_
         ->gauge("quorate_control_plane_exits",
-                "exits of the control plane by itself, since the agent started")
+                "unexpected exits of the control plane since the agent started")
         .Set(exits);
 }
 

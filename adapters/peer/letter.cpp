@@ -60,18 +60,20 @@ const char* meaning_of(Doubt doubt) {
             return "the certificate is not valid at this time; renew it (quorate up does when it "
                    "starts), or set the clock right";
         case Doubt::stranger:
-            return "the certificate is of this cluster, but not of an agent; an agent needs the "
-                   "agent-N.crt of its own replica";
+            return "the certificate belongs to this cluster, but not to an agent; an agent needs "
+                   "the agent-N.crt of its own replica";
         case Doubt::other_sender:
-            return "it speaks for another replica than its certificate names; give each agent the "
+            return "the sender's replica does not match its certificate; give each agent the "
                    "agent-N.crt of its own replica";
         case Doubt::other_addressee:
-            return "it was meant for another replica; look where the address of that one leads";
+            return "it was meant for another replica; check what that replica's address resolves "
+                   "to";
         case Doubt::other_lineage:
-            return "it is of another cluster; end that agent, or let it read this cluster's record";
+            return "it comes from another cluster; stop that agent, or let it read this cluster's "
+                   "record";
         case Doubt::replayed:
-            return "this report, or a later one, was taken before; another program repeats what "
-                   "agents reported";
+            return "this report, or a later one, was already received; another program is "
+                   "replaying reports";
     }
     return "?";
 }

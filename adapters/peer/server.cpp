@@ -72,7 +72,7 @@ struct Server::Running {
         if (verdict.doubt) return doubted(*verdict.doubt, *letter, names);
         if (verdict.taken) {
             handlers.came_from(letter->from, std::string(call.address));
-            handlers.heard(letter->from, letter->report);
+            handlers.on_report(letter->from, letter->report);
         }
         return {200,
                 to_wire({self, letter->from, std::move(*own), verdict.session,
@@ -103,7 +103,7 @@ struct Server::Running {
                                  .tls = [this] { return tls().value_or(nullptr); }});
         if (!started)
             return unavailable("cannot listen for other agents: " + started.error().what +
-                                   "; end the program that uses this address",
+                                   "; stop the program that uses this address",
                                to_text(address));
         http = std::move(*started);
         if (auto* port = std::get_if<TcpPort>(&address)) port->number = http->port();

@@ -24,7 +24,7 @@ namespace quorate::peer {
 struct Handlers {
     // The present report of this agent; nullopt: it does not know its cluster yet.
     std::function<std::optional<PeerReport>()> report;
-    std::function<void(Ordinal from, PeerReport report)> heard;
+    std::function<void(Ordinal from, PeerReport report)> on_report;
     // The address from which the agent connected, empty on a unix socket. Called with each report.
     std::function<void(Ordinal from, std::string address)> came_from = [](Ordinal, std::string) {};
     // `what`: one line, with the cause and the next step.

@@ -87,7 +87,8 @@ Result<Authority> trust_next(const Authority& authority, std::optional<Instant> 
 }
 
 Result<Authority> sign_by_next(const Authority& authority) {
-    if (stage_of(authority) != Stage::next_is_trusted) return not_now("no next one is trusted");
+    if (stage_of(authority) != Stage::next_is_trusted)
+        return not_now("no new authority is trusted yet");
     Authority next = authority;
     next.former_key = std::exchange(next.key, std::exchange(next.next_key, ""));
     auto certificates = headed_by(next.key, next.certificates);
@@ -98,7 +99,7 @@ Result<Authority> sign_by_next(const Authority& authority) {
 }
 
 Result<Authority> forget_former(const Authority& authority) {
-    if (stage_of(authority) != Stage::next_signs) return not_now("no former one is trusted");
+    if (stage_of(authority) != Stage::next_signs) return not_now("no former authority is trusted");
     auto in_order = headed_by(authority.key, authority.certificates);
     if (!in_order) return tl::unexpected(in_order.error());
     std::vector<Certificate> trusted = certificates_in(*in_order);

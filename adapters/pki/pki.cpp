@@ -263,9 +263,9 @@ Result<void> ensure_pki(const fs::path& dir, const Names& names, std::optional<I
     if (auto good = check_names(names, whole); !good) return good;
     std::error_code error;
     const bool there = fs::exists(whole, error);
-    if (error) return system_failed("cannot look at the directory", error.value(), whole);
+    if (error) return system_failed("cannot inspect the directory", error.value(), whole);
     const bool empty = there && fs::is_directory(whole, error) && fs::is_empty(whole, error);
-    if (error) return system_failed("cannot look at the directory", error.value(), whole);
+    if (error) return system_failed("cannot inspect the directory", error.value(), whole);
     if (!there || empty) {
         const auto created = create(whole, names, now.value_or(clock::wall()));
         if (!created) return tl::unexpected(created.error());

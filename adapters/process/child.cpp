@@ -197,12 +197,12 @@ Result<void> record(const Spec& spec, pid_t pid) {
 }  // namespace
 
 struct Child::Running : std::enable_shared_from_this<Child::Running> {
-    Running(Loop& loop, const Spec& spec, OnExit told)
+    Running(Loop& loop, const Spec& spec, OnExit callback)
         : pid_file(spec.pid_file),
           log(spec.log, spec.log_max),
           watch(loop),
           output(loop),
-          on_exit(std::move(told)) {}
+          on_exit(std::move(callback)) {}
 
     void take(std::string_view bytes) {
         log.append(bytes);
@@ -275,8 +275,8 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
         const Ending ending = reap();
         if (output.is_open()) drain();
         close();
-        const OnExit told = std::move(on_exit);
-        if (told) told(classify(ending, tail.lines()));
+        const OnExit callback = std::move(on_exit);
+        if (callback) callback(classify(ending, tail.lines()));
     }
 
     void kill() {
@@ -363,10 +363,10 @@ Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace) {
         // The pidfd comes first: after that, a pid that passes to another process is noticed.
         const Fd pidfd = open_pidfd(recorded->pid);
         const std::string where = "process " + std::to_string(recorded->pid);
-        if (!pidfd && errno != ESRCH) return cannot("look at the leftover child", errno, where);
+        if (!pidfd && errno != ESRCH) return cannot("inspect the leftover child", errno, where);
         if (pidfd && identify(recorded->pid) == recorded) {
             if (!kill_by(pidfd, SIGKILL) && errno != ESRCH)
-                return cannot("end the leftover child", errno, where);
+                return cannot("stop the leftover child", errno, where);
             if (!wait_until_gone(pidfd, grace))
                 return unavailable(
                     "the leftover child got SIGKILL and is still there; it may hang in I/O", where);

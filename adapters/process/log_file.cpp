@@ -25,7 +25,7 @@ constexpr std::streamoff read_at_once = 64 << 10;
 tl::unexpected<Failure> unreadable(const std::filesystem::path& path) {
     const std::string cause = std::generic_category().message(errno);
     return refused("cannot be read: " + cause +
-                       "; mend it, or move it away: the next start of etcd begins a new one",
+                       "; repair it, or move it away: the next start of etcd begins a new one",
                    path);
 }
 

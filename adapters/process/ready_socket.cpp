@@ -55,7 +55,7 @@ ReadySocket::~ReadySocket() = default;
 
 Result<std::unique_ptr<ReadySocket>> ReadySocket::open(Loop& loop, std::function<void()> ready) {
     const auto failed = [](int error) {
-        return refused(std::strerror(error), "the socket on which etcd says that it serves");
+        return refused(std::strerror(error), "etcd's readiness notification socket");
     };
     auto listening = std::make_unique<Listening>(loop, std::move(ready));
     const int socket = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -55,13 +55,13 @@ void send(const Descriptor& line, const Message& message) {
     static_cast<void>(::send(line.number(), &message, sizeof message, MSG_NOSIGNAL));
 }
 
-enum class Heard { message, nothing_yet, end };
+enum class Reception { message, nothing_yet, end };
 
 template <class Message>
-Heard receive(const Descriptor& line, Message& message) {
+Reception receive(const Descriptor& line, Message& message) {
     const ssize_t size = ::recv(line.number(), &message, sizeof message, 0);
-    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return Heard::nothing_yet;
-    return size == ssize_t{sizeof message} ? Heard::message : Heard::end;
+    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return Reception::nothing_yet;
+    return size == ssize_t{sizeof message} ? Reception::message : Reception::end;
 }
 
 // --- The agent's container -----------------------------------------------------------------------
@@ -150,11 +150,11 @@ class Request {
         line_.when_readable([this] {
             Report report;
             switch (receive(line_, report)) {
-                case Heard::nothing_yet:
+                case Reception::nothing_yet:
                     return await_report();
-                case Heard::message:
+                case Reception::message:
                     return end(Ending{report.status, report.signal});
-                case Heard::end:
+                case Reception::end:
                     return end(refused("the container of the control plane has ended", spec_.dir));
             }
         });
@@ -183,7 +183,7 @@ class Serving {
     explicit Serving(const ServeSpec& spec) : spec_(spec) {}
 
     void run() {
-        signals_.listen([this](int number) { told(number); });
+        signals_.listen([this](int number) { on_signal(number); });
         connect();
         loop_.run();
     }
@@ -225,7 +225,7 @@ class Serving {
         child_.reset();
         // Closing a socket with unread data would discard the report.
         std::int32_t late = 0;
-        while (receive(*line_, late) == Heard::message)
+        while (receive(*line_, late) == Reception::message)
             continue;
         send(*line_, report);
         go_on();
@@ -240,19 +240,19 @@ class Serving {
     void await_message() {
         line_->when_readable([this] {
             std::int32_t number = 0;
-            const Heard heard = receive(*line_, number);
-            if (heard == Heard::end) {
+            const Reception reception = receive(*line_, number);
+            if (reception == Reception::end) {
                 child_.reset();  // SIGKILL
                 return go_on();
             }
-            if (heard == Heard::message && number == start_now && !child_) return start();
-            if (heard == Heard::message) pass_on(number);
+            if (reception == Reception::message && number == start_now && !child_) return start();
+            if (reception == Reception::message) pass_on(number);
             await_message();
         });
     }
 
     // Signals come from the kubelet, when the pod ends.
-    void told(int number) {
+    void on_signal(int number) {
         const bool stop = number == SIGTERM || number == SIGINT;
         leaving_ = leaving_ || stop;
         if (child_) return pass_on(stop ? SIGTERM : number);

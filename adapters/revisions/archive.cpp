@@ -231,7 +231,7 @@ class Zip final : public Reader {
         };
         constexpr std::size_t deflated = 8;
         if (number(8) != deflated)
-            return damaged("is a zip whose first file is not compressed; unpack it before");
+            return damaged("is a zip whose first file is not compressed; unpack it first");
         const std::size_t size = fixed_size + number(26) + number(28);  // with name and extras
         if (header_.size() < size) return {};
         header_left_ = 0;

@@ -139,7 +139,7 @@ class Applying {
         };
         try {
             const Json left = Json::parse(text, each);
-            if (!left.is_array()) return refused("is damaged: it is no list", object);
+            if (!left.is_array()) return refused("is damaged: it is not a list", object);
         } catch (const Json::exception& error) {
             return refused(std::string("is damaged: ") + error.what(), object);
         }

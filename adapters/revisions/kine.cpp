@@ -21,8 +21,8 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
                              [&](const sql::Row& row) { found = row.bytes(0); });
     if (!done) return done;
     if (found == "ok") return {};
-    return refused("it is damaged, or state.db-wal beside it is not of the same moment: " + found,
-                   file);
+    return refused(
+        "it is damaged, or state.db-wal beside it was copied at a different time: " + found, file);
 }
 
 // All is read at one moment, also while kine writes.

@@ -48,7 +48,7 @@ std::string to_json(const Manifest& manifest) {
 
 Result<Manifest> parse_manifest(const std::string& text, const std::string& where) {
     const Json json = Json::parse(text, nullptr, false);
-    if (!json.is_object()) return refused("is no manifest of a snapshot", where);
+    if (!json.is_object()) return refused("is not a snapshot manifest", where);
     try {
         const int written = json.at("format").get<int>();
         if (written != format && written != format_without_hash)

@@ -71,7 +71,7 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     };
     if (!read) return read.error().where == "zstd" ? damaged(read.error()) : read;
     if (!packed.sha256.empty() && hex_of(hash.finish()) != packed.sha256)
-        return refused("is damaged: its SHA-256 is not that of the manifest", packed.object);
+        return refused("is damaged: its SHA-256 does not match the manifest", packed.object);
     if (age)
         if (auto whole = age->finish(); !whole) return whole;
     if (auto whole = unpacker.finish(); !whole) return damaged(whole.error());

@@ -58,7 +58,7 @@ void apply(const Rule& rule, const std::vector<Taken>& all, std::uint32_t count,
 Result<void> set(Retention& keep, std::string_view name, std::string_view value) {
     if (name == "within") {
         const auto span = parse_span(value);
-        if (!span || span->us <= 0) return refused("wants a duration, as in within=30d", "within");
+        if (!span || span->us <= 0) return refused("needs a duration, as in within=30d", "within");
         keep.within = *span;
         return {};
     }
@@ -68,12 +68,12 @@ Result<void> set(Retention& keep, std::string_view name, std::string_view value)
         const char* const end = value.data() + value.size();
         const auto read = std::from_chars(value.data(), end, count);
         if (read.ec != std::errc() || read.ptr != end || count == 0)
-            return refused("wants a number from 1 on, as in " + std::string(name) + "=3",
+            return refused("needs a number of at least 1, as in " + std::string(name) + "=3",
                            std::string(name));
         return {};
     }
     return refused(
-        "is no rule; the rules are last, hourly, daily, weekly, monthly and within, as in "
+        "is not a rule; the rules are last, hourly, daily, weekly, monthly and within, as in "
         "last=3,daily=7",
         std::string(name));
 }

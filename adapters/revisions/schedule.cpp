@@ -128,7 +128,7 @@ Result<Schedule> parse_schedule(std::string_view text) {
         std::error_code error;
         const std::filesystem::path all = "/usr/share/zoneinfo";
         if (!std::filesystem::is_regular_file(all / schedule.zone, error))
-            return refused("is no time zone in " + all.string() + ", of Debian's package tzdata",
+            return refused("is not a time zone in " + all.string() + ", of Debian's package tzdata",
                            schedule.zone);
     }
     for (const Shorthand& one : shorthands)
@@ -139,7 +139,8 @@ Result<Schedule> parse_schedule(std::string_view text) {
         words.push_back(word);
     if (words.size() != std::size(fields))
         return refused(
-            "is no schedule; write 6h, @daily, or minute, hour, day, month and weekday as in cron",
+            "is not a schedule; write 6h, @daily, or minute, hour, day, month and weekday as in "
+            "cron",
             "\"" + std::string(text) + "\"");
     for (std::size_t i = 0; i < words.size(); ++i)
         if (auto done = set(schedule, fields[i], words[i]); !done)

@@ -51,7 +51,7 @@ Result<std::optional<Proof>> prove(etcd::Client& member, const LogHash& log, con
     const auto own = log.hash(content.revision, said->compact_revision);
     if (!own) return std::optional<Proof>();
     if (*own != said->hash)
-        return refused("the snapshot holds other data than the member at revision " +
+        return refused("the snapshot differs from the member at revision " +
                            std::to_string(content.revision.value) +
                            "; nothing was kept; see whether the members' content differs",
                        name);

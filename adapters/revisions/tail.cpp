@@ -164,10 +164,11 @@ struct Chain {
         const auto later = std::find_if(pieces.begin(), pieces.end(),
                                         [&](const Piece& piece) { return piece.last > reached; });
         if (later != pieces.end() && time >= point.complete_at + usual_delay)
-            point.note = "this is how it was at " + utc_text(point.complete_at) +
+            point.note = "this is the state as of " + utc_text(point.complete_at) +
                          "; the next changes are known only as of " + utc_text(later->complete_at);
         if (reached == last())
-            point.note = "the newest change before that time is of " + utc_text(point.complete_at) +
+            point.note = "the newest change before that time is from " +
+                         utc_text(point.complete_at) +
                          "; if anything was written after it, it is missing";
         return point;
     }
@@ -359,7 +360,7 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
         if (!before) return tl::unexpected(before.error());
         if (*before) return **before;
         return refused("has no change that deletes " + moment.deleted_key +
-                           "; the newest change there is of " + utc_text(newest.complete_at),
+                           "; the newest change there is from " + utc_text(newest.complete_at),
                        "the store");
     }
     if (moment.time != Instant{}) {

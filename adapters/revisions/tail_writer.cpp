@@ -146,7 +146,7 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
     if (!own) return false;
     if (*own != said->hash)
         return refused(
-            "holds other changes than the member up to revision " + std::to_string(reached_.value),
+            "differs from the member's changes up to revision " + std::to_string(reached_.value),
             snapshot_.name);
     log_.forget(reached_, said->compact_revision);
     return true;

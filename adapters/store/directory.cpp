@@ -100,7 +100,7 @@ Result<std::unique_ptr<ObjectStore>> open_in_pod(const std::string& url) {
         return refused("needs an absolute path, such as container:///backups", url);
     std::error_code error;
     if (fs::is_directory(path, error) && on_one_mount(path, "/"))
-        return refused("is on no volume and would be lost with the container; mount one there",
+        return refused("is not on a volume and would be lost with the container; mount one there",
                        url);
     return open_directory(path);
 }

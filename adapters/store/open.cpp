@@ -10,8 +10,8 @@ Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
     if (scheme == "s3") return open_s3(url);
     if (scheme == "oci") return open_registry(url);
     return refused(
-        "is no place for snapshots; use file:///path, s3://bucket/prefix, "
-        "oci://registry/repository or, in a pod, container:///path",
+        "is not a snapshot store; use file:///path, s3://bucket/prefix, oci://registry/repository "
+        "or, in a pod, container:///path",
         url);
 }
 

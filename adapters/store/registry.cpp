@@ -82,11 +82,12 @@ class Repository {
             "answers " + std::to_string(answer.status) +
             (code.empty() ? "" : " " + code + ": " + first.value("message", ""));
         if (answer.status == 401 || answer.status == 403)
-            return refused(what + "; log in with docker login, and check what this user may do",
+            return refused(what + "; log in with docker login, and check this user's permissions",
                            place(object));
         if (answer.status == 405)
-            return refused(what + "; the registry does not allow this, such as to delete",
-                           place(object));
+            return refused(
+                what + "; the registry does not allow this operation (deletion may be disabled)",
+                place(object));
         return answer.status >= 500 ? unavailable(what, place(object))
                                     : refused(what, place(object));
     }

@@ -37,7 +37,7 @@ Result<RegistryAccess> find_registry_access(const std::string& host) {
     if (!text) return tl::unexpected(text.error());
     if (!*text) return access;
     const Json config = Json::parse(**text, nullptr, false);
-    if (!config.is_object()) return refused("is no JSON; repair it, or log in again", file);
+    if (!config.is_object()) return refused("is not JSON; repair it, or log in again", file);
     const Json logins = config.value("auths", Json::object());
     const auto found = logins.find(host);
     if (found != logins.end() && found->is_object()) access.login = found->value("auth", "");

@@ -89,7 +89,7 @@ class Bucket {
                                  (message.empty() ? "" : ": " + message);
         if (code == "NoSuchBucket") return refused("there is no such bucket; create it", bucket_);
         if (answer.status == 401 || answer.status == 403)
-            return refused(what + "; check the key and what it may do", place(name));
+            return refused(what + "; check the key and its permissions", place(name));
         if (answer.status == 301 || code == "AuthorizationHeaderMalformed")
             return refused(what + "; set AWS_REGION to the bucket's region", place(name));
         return answer.status >= 500 ? unavailable(what, place(name)) : refused(what, place(name));

@@ -74,7 +74,7 @@ Result<Store> read_store(const File& file) {
     for (const std::string& path : on)
         named += (named.empty() ? "" : " and ") + path + ".enabled";
     if (on.size() > 1)
-        return refused_at(file, stores, named + " are true; only one store may be: leave one");
+        return refused_at(file, stores, named + " are true; only one store may be enabled");
     if (on.empty())
         return refused_at(file, stores,
                           "no store is on, which means the embedded database, that" + way_on);
@@ -144,7 +144,7 @@ std::vector<std::string> warnings_of(const Config& config) {
     if (config.replicas > 0 && config.replicas % 2 == 0)
         warnings.push_back(stateful_set +
                            ".highAvailability.replicas: " + std::to_string(config.replicas) +
-                           " replicas bear the loss of no more than " +
+                           " replicas tolerate no more failures than " +
                            std::to_string(config.replicas - 1) + " do; choose an odd number");
     if (!config.persistent)
         warnings.push_back(

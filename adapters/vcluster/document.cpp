@@ -74,7 +74,7 @@ Result<nlohmann::json> mapping(Reading& reading, const YAML::Node& node, const P
         if (!entry.first.IsScalar()) return refused("a key is not a plain word", at);
         const std::string& key = entry.first.Scalar();
         const Path entry_path = below(path, key);
-        if (!seen.insert(key).second) return refused(entry_path + ": is there twice; keep one", at);
+        if (!seen.insert(key).second) return refused(entry_path + ": appears twice; keep one", at);
         reading.document.lines.insert_or_assign(entry_path, entry.first.Mark().line + 1);
         auto inner = value_of(reading, entry.second, entry_path, depth + 1);
         if (!inner) return inner;
@@ -197,8 +197,8 @@ Result<Document> parse_yaml(std::string_view text, std::string_view where) {
     try {
         const std::string bytes(text);
         if (holds_more_than_one(bytes))
-            return refused(
-                "holds something behind the end of its first document; keep one document", file);
+            return refused("holds content after the end of its first document; keep one document",
+                           file);
         const YAML::Node root = YAML::Load(bytes);
         if (root.IsNull()) return Document{};
         if (!root.IsMap()) return refused("is not a mapping of keys to values", file);

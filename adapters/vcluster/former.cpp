@@ -121,7 +121,7 @@ class Conversion {
             set(path, now, value.is_discarded() ? json(true) : value);
         });
         if (!conflict_.empty()) return refused(conflict_, where_);
-        return Converted{to_yaml(value_), told()};
+        return Converted{to_yaml(value_), remarks()};
     }
 
   private:
@@ -137,7 +137,7 @@ class Conversion {
         at = value;
     }
 
-    std::vector<std::string> told() const {
+    std::vector<std::string> remarks() const {
         std::vector<std::string> lines;
         std::string names;
         for (const auto& [section, value] : document_.value.items())
@@ -182,7 +182,7 @@ Result<Converted> convert(std::string_view text, std::string_view where) {
     if (!document) return tl::unexpected(document.error());
     if (!former_in(*document))
         return Converted{std::string(text),
-                         {std::string(where) + ": is in today's syntax already"}};
+                         {std::string(where) + ": already uses the current syntax"}};
     return Conversion(*document, where).run();
 }
 

@@ -15,8 +15,8 @@ namespace quorate::vcluster {
 std::optional<Problem> former_in(const Document& document);
 
 struct Converted {
-    std::string text;               // YAML; the file itself when nothing in it is of that syntax
-    std::vector<std::string> told;  // what a person must know or do, one line each
+    std::string text;                  // YAML; the file itself when nothing in it is of that syntax
+    std::vector<std::string> remarks;  // what a person must know or do, one line each
 };
 
 // What concerns etcd and its volumes, in today's syntax.

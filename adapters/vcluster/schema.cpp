@@ -52,14 +52,14 @@ constexpr Elsewhere settings_elsewhere[] = {
     {"snapshot_count", "set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
     {"peers_over", "agents in pods always speak tcp; leave it out"},
-    {"grace_period", "the pod's terminationGracePeriodSeconds is it; leave it out"},
+    {"grace_period", "the pod's terminationGracePeriodSeconds sets this; leave it out"},
     {"backup_store", "write quorate.backup.store, with continuous: true"},
     {"backup_schedule", "write quorate.backup.schedule"},
     {"backup_keep", "write quorate.backup.keep"},
     {"backup_drill", "write quorate.backup.drill"},
     {"backup_encrypt_to", "write quorate.backup.encryptTo"},
-    {"agent_backoff_min", "the kubelet starts containers again; leave it out"},
-    {"agent_backoff_max", "the kubelet starts containers again; leave it out"},
+    {"agent_backoff_min", "the kubelet restarts containers; leave it out"},
+    {"agent_backoff_max", "the kubelet restarts containers; leave it out"},
 };
 
 bool accepts(const json& schemas, const json& value) {
@@ -155,8 +155,8 @@ std::optional<Problem> wrong_in(const json& schemas, const json& value) {
     const valijson::adapters::NlohmannJsonAdapter target(value);
     if (validator.validate(schema, target, &results)) return std::nullopt;
     valijson::ValidationResults::Error error;
-    const bool told = results.popError(error);  // the deepest comes first
-    QUORATE_REQUIRE(told);
+    const bool popped = results.popError(error);  // the deepest comes first
+    QUORATE_REQUIRE(popped);
     return wrong_value(schemas, value, error.context);
 }
 

@@ -149,7 +149,7 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<SpaceState> rules[] = {
     // id  while          when                          do                then           because
-    {B01,  enough,        space_runs_out,               begin,            wanting,       "etcd refuses writes for want of space"},
+    {B01,  enough,        space_runs_out,               begin,            wanting,       "etcd refuses writes because it is out of space"},
     {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm is gone"},
     {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts; only the first time, keeps the newest revisions"},
     {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm is gone"},
@@ -171,7 +171,7 @@ constexpr Rule<SpaceState> rules[] = {
     {wait, disarming,     disarming_is_under_way},
     {wait, disarming,     cluster_is_unsettled},
     {B19,  disarming,     files_are_full_again,         begin,            wanting,       "a file grew too large before the alarm was gone; begins again"},
-    {B09,  disarming,     answers_are_new,              disarm,           disarming,     "the alarm still stands; disarms it again"},
+    {B09,  disarming,     answers_are_new,              disarm,           disarming,     "the alarm is still active; disarms it again"},
     {B15,  parked,        alarm_is_gone,                begin,            enough,        "the alarm is gone"},
     {B10,  parked,        keys_were_deleted,            begin,            wanting,       "keys were deleted; compacts and defragments again"}
 };

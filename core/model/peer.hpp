@@ -27,7 +27,7 @@ struct Remembered {
 // When no majority shows which content is right, all of them are in doubt.
 struct ContentFound {
     Epoch epoch;
-    Instant at;  // by the sender's clock; only tells its comparisons apart and orders them
+    Instant at;  // by the sender's clock; only identifies and orders its comparisons
     Span age;    // of the comparison when the report was sent
     std::vector<MemberId> doubted;
     std::vector<MemberId> agreed;

@@ -111,7 +111,7 @@ bool founders_suffice(const Facts& facts) {
 // From this instant on, the newest probe of each peer began after the admission was read, even if
 // no result has been posted since. One probe may have been under way then, and the prober may have
 // paused before the next.
-Instant probed_since_told(const State& state) {
+Instant probed_since_record(const State& state) {
     return state.replica.written_at + state.facts.settings.policy.probe_period * 2;
 }
 
@@ -152,7 +152,7 @@ bool admission_is_known(const State& state) {
     const Facts& facts = state.facts;
     const ReplicaEntry* entry = own_entry(facts);
     if (entry == nullptr) return false;
-    const bool all_anew = state.now >= probed_since_told(state);
+    const bool all_anew = state.now >= probed_since_record(state);
     const auto& addresses = facts.settings.addresses;
     for (std::uint32_t i = 0; i < addresses.size(); ++i) {
         if (Ordinal{i} == facts.settings.self || !names(entry->initial_cluster, addresses[i]))

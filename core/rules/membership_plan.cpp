@@ -142,15 +142,15 @@ std::optional<MemberId> heir_of(const PlanView& view, MemberId leaving) {
 const char* because(RuleId planner_rule) {
     switch (static_cast<std::uint16_t>(planner_rule) - static_cast<std::uint16_t>(RuleId::N01)) {
         case 0:
-            return "the record still names a member that the list has no more";
+            return "the record names a member that etcd no longer lists";
         case 1:
-            return "a learner whose peer URL is none of ours holds the only learner slot";
+            return "a learner whose peer URL belongs to no replica holds the only learner slot";
         case 2:
             return "a learner that is no longer desired";
         case 3:
             return "a learner without progress holds the only learner slot";
         case 4:
-            return "a learner is in hand; one change at a time";
+            return "a learner is being admitted; one change at a time";
         case 5:
             return "the member is lost, or was silent for too long; it is removed and its replica "
                    "joins afresh";
@@ -165,7 +165,8 @@ const char* because(RuleId planner_rule) {
         case 10:
             return "as desired, and every voter serves";
         case 11:
-            return "not as desired yet; waiting for a replica to answer or to ask";
+            return "membership does not match the desired replicas yet; waiting for a replica to "
+                   "answer or request admission";
         case 12:
             return "a voter that belongs to no replica never started; it counts for the quorum and "
                    "cannot vote";

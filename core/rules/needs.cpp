@@ -48,8 +48,8 @@ const MustKnow* unmet_need(const State& state, const CommandBody& body) {
 }
 
 std::string text_of(const MustKnow& need, const Evidence& known) {
-    return std::string("needs to know the ") + name_of(need.subject) + " " +
-           name_of(need.at_least) + ", and knows it " + name_of(known.strength);
+    return std::string("evidence for the ") + name_of(need.subject) + " must be " +
+           name_of(need.at_least) + ", but is " + name_of(known.strength);
 }
 
 }  // namespace quorate

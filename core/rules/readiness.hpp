@@ -23,7 +23,7 @@ bool awaits_peers(const State& state, const MemberStatus& newest);
 bool is_unread(const State& state);
 std::string why_unread(const State& state);
 inline constexpr const char* unread_disk_step =
-    "mend what it names, or the volume below it; it is examined again by itself";
+    "fix this error or replace the volume; it is checked again automatically";
 
 inline constexpr const char* unknown_event_step =
     "run the newer release that wrote its journal; if there is none, report this with the journal";

@@ -44,7 +44,7 @@ std::string token_of(const ClusterRecord& record, const RecoveryPlan& plan) {
 std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
     RecoveryPlan plan;
     LogIndex highest;
-    bool all_told = true;
+    bool all_reported = true;
     for (const auto& [ordinal, entry] : record.replicas) {
         if (!is_member(record, ordinal, entry)) continue;
         highest = std::max({highest, entry.high_water.index, entry.seen});
@@ -55,14 +55,14 @@ std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
         else
             plan.silent.push_back(ordinal);
         if (!entry.surviving && !entry.high_water_final && !never_ran(record, entry))
-            all_told = false;
+            all_reported = false;
     }
     if (plan.survivors.empty()) return std::nullopt;
     std::sort(plan.survivors.begin(), plan.survivors.end(), [](const auto& a, const auto& b) {
         return a.position != b.position ? b.position < a.position : a.ordinal < b.ordinal;
     });
     const Survivor& best = plan.survivors.front();
-    plan.may_lose = !all_told;
+    plan.may_lose = !all_reported;
     for (const auto& [ordinal, entry] : record.replicas)
         if (best.position < entry.high_water || best.position.index < entry.seen)
             plan.may_lose = true;

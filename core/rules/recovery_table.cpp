@@ -14,8 +14,8 @@ using enum RecoveryVerdict;
 constexpr RecoveryRow table[] = {
 //   id             paused founded member data continues unused wanted   verdict           because
     {RuleId::D01, { y,     _,      _,     _,   _,        _,     _ },     wait,            "zero replicas are desired: paused, nothing is started and nothing is removed"},
-    {RuleId::D02, { n,     _,      _,     n,   y,        _,     _ },     impossible,      "nothing cannot continue anything"},
-    {RuleId::D03, { n,     _,      _,     y,   _,        y,     _ },     impossible,      "data is there, so the start was used"},
+    {RuleId::D02, { n,     _,      _,     n,   y,        _,     _ },     impossible,      "an empty volume cannot continue an identity"},
+    {RuleId::D03, { n,     _,      _,     y,   _,        y,     _ },     impossible,      "the volume has data, so etcd has already started on it"},
     {RuleId::D04, { n,     n,      _,     n,   n,        _,     y },     record_empty,      "no cluster yet and nothing on this volume: it may be founded here"},
     {RuleId::D05, { n,     n,      _,     n,   n,        _,     n },     wait,            "no cluster yet, and this replica is not among the desired ones"},
     {RuleId::D06, { n,     n,      _,     y,   _,        n,     _ },     refuse_to_found, "data but no cluster record: founding would split a lineage"},

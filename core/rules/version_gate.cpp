@@ -48,12 +48,12 @@ bool begins_here(const VersionCase& input) {
 Gate unsafe_release(const VersionCase& input) {
     const std::string refusal = version_refusal(input.binary);
     if (refusal.empty()) return std::nullopt;
-    return VersionGate{RuleId::U01, refusal, "put another etcd in its place"};
+    return VersionGate{RuleId::U01, refusal, "use a different etcd release"};
 }
 
 std::string way_back(Version data) {
     const std::string stay = "run etcd " + minor_text(data) + " again";
-    if (data < Version{3, 6, 0}) return stay + "; from there no etcd goes back";
+    if (data < Version{3, 6, 0}) return stay + "; etcd cannot be downgraded from there";
     const std::string before = minor_text({data.major, data.minor - 1, 0});
     return stay + "; to go back for good: etcdctl downgrade enable " + before +
            " while all serve, and " + before +
@@ -73,7 +73,7 @@ Gate refused_by_etcd(const VersionCase& input) {
     if (!input.has_data || !input.refused_by_etcd) return std::nullopt;
     return VersionGate{RuleId::U03,
                        etcd(input.binary) + " says that the cluster is newer: " + input.etcd_said,
-                       "run the newer etcd again, then start this agent anew"};
+                       "run the newer etcd again, then restart this agent"};
 }
 
 Gate skipped_minor(const VersionCase& input) {
@@ -82,7 +82,7 @@ Gate skipped_minor(const VersionCase& input) {
     if (minor_of(input.binary) <= minor_after(base)) return std::nullopt;
     return VersionGate{RuleId::U04,
                        "the cluster is at etcd " + minor_text(base) + ", the binary is " +
-                           to_text(input.binary) + "; no minor release may be left out",
+                           to_text(input.binary) + "; no minor release may be skipped",
                        "run " + way_through(minor_after(base)) + " on every replica first"};
 }
 
@@ -148,7 +148,7 @@ Gate stores_differ(const VersionCase& input) {
     return VersionGate{RuleId::U08,
                        "the database of this member does not have the members that the cluster has "
                        "(" +
-                           difference + "), and 3.6 would go by the database",
+                           difference + "), and 3.6 would use the members in the database",
                        "run " + way_through({3, 5, 0}) +
                            " here and compare etcdctl member list on all members; if it stays so, "
                            "delete this replica's volume and let it join afresh"};
@@ -254,7 +254,7 @@ const char* because_of_gate(RuleId rule) {
         case 2:
             return "etcd itself says that the cluster is newer than the binary";
         case 3:
-            return "a minor release would be left out";
+            return "a minor release would be skipped";
         case 4:
             return "the others run a release that is too new for this binary";
         case 5:

@@ -498,7 +498,7 @@ constexpr std::array table{
     row  <examination_is_due>              (X03, examine, "examines the volume before anything runs on it", read_error),
     waits<is_unexamined>                   ("the volume could not be read; it is read again later"),
     row  <record_is_to_be_put_back>        (X04, put_record_back, "the store lost the record, or went back; puts back the newest that this agent knows"),
-    waits<store_is_behind>                 ("newer news of the record may be on its way"),
+    waits<store_is_behind>                 ("a newer version of the record may still arrive"),
     row  <agent_may_leave>                 (X05, leave, "the agent exits"),
     row  <final_mark_is_due>               (X06, write_final_mark, "the agent is about to exit; writes to the record how far this volume reaches"),
     waits<agent_may_stop>                  ("the record cannot be written just now"),
@@ -507,7 +507,7 @@ constexpr std::array table{
                                                  "a replica whose volume holds data puts the newer one back; or put it back by hand", both_revisions),
     parks<another_process_uses_it>         (X08, "another process runs on this volume's data", "stop that process", fault_of_volume),
     parks<is_of_another_cluster>           (X09, "this volume holds data of another cluster",
-                                                 "put the record of the cluster that is to live back, and move the data of the other one away", both_clusters),
+                                                 "restore the record of the cluster you want to keep, and move the other cluster's data away", both_clusters),
 
     row  <rebuild_is_due>                  (X10, rebuild, "this volume is the survivor of an approved rebuild; rebuilds from it"),
     waits<is_as_approved>                  ("other members of the old epoch still answer, or may come back"),
@@ -536,7 +536,7 @@ constexpr std::array table{
     row  <condemned_data_is_to_be_replaced>(X20, ask_admission, "the data that etcd refused is set aside; asks to be admitted as a learner", name_so_far),
     waits<condemned_data_is_gone>          ("the record cannot be written just now"),
 
-    parks<another_agent_knows_a_cluster>   (X21, "the store has no record of a cluster, and another agent knows of one",
+    parks<another_agent_knows_a_cluster>   (X21, "no cluster record found, but another agent knows of an existing cluster",
                                                  "let that replica put its record back, or move its data away if the cluster is really new", known_cluster),
     parks<volume_belongs_to_a_cluster>     (X36, "this volume belongs to a cluster, and the store has no record of it",
                                                  "a replica that still holds data puts the record back; if there is none, begin with a snapshot (quorate up --from)", cluster_of_volume),

@@ -314,7 +314,7 @@ bool is_message(std::string_view bytes) {
 }
 
 WireError not_understood(std::string_view bytes, const std::string& name) {
-    if (!is_message(bytes)) return {"these bytes are no " + name};
+    if (!is_message(bytes)) return {"these bytes are not a valid " + name};
     return {"the " + name + " holds something that this release does not know"};
 }
 

@@ -64,7 +64,7 @@ std::variant<Event, WireError> decode_event(std::string_view bytes) {
     auto unknown = unknown_in(bytes.substr(std::min(head, bytes.size())));
     if (!unknown)
         return WireError{is_message(bytes) ? "the event does not hold one observation"
-                                           : "these bytes are no event"};
+                                           : "these bytes are not a valid event"};
     event.observation = std::move(*unknown);
     if (encode(event) != bytes) return not_understood(bytes, "event");
     return event;

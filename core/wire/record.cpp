@@ -67,7 +67,7 @@ std::string readable(std::string_view text) {
 // protobuf marks the place of an error in further lines.
 std::string in_one_line(std::string text) {
     std::replace(text.begin(), text.end(), '\n', ' ');
-    return text.empty() ? "it is no JSON" : text;
+    return text.empty() ? "it is not JSON" : text;
 }
 
 ClusterRecord readable(ClusterRecord record) {

@@ -7,7 +7,7 @@
 namespace quorate::sim {
 namespace {
 
-using Told = std::vector<Episode>;
+using Injected = std::vector<Episode>;
 
 constexpr Span a_moment = seconds(1);
 constexpr Span longer_than_the_lease = seconds(9);
@@ -38,36 +38,36 @@ Episode cut_off(std::uint8_t one, Span lasts) {
 // One fault at the replica of the agent that gives the command.
 auto there(Fault fault, Span lasts = {}, std::uint32_t number = 0) {
     return [=](const Reference&, const Released& command) {
-        return Told{of(fault, command.agent, lasts, number)};
+        return Injected{of(fault, command.agent, lasts, number)};
     };
 }
 
 // One fault that names no replica.
 auto everywhere(Fault fault, Span lasts = {}, std::uint32_t number = 0) {
-    return [=](const Reference&, const Released&) { return Told{of(fault, 0, lasts, number)}; };
+    return [=](const Reference&, const Released&) { return Injected{of(fault, 0, lasts, number)}; };
 }
 
-Told everybody_dies(const Reference&, const Released&) {
-    Told all;
+Injected everybody_dies(const Reference&, const Released&) {
+    Injected all;
     for (std::uint8_t o = 0; o < World::size; ++o)
         all.push_back(of(Fault::kill_agent, o));
     return all;
 }
 
-Told replica_is_cut_off(const Reference&, const Released& command) {
+Injected replica_is_cut_off(const Reference&, const Released& command) {
     return {cut_off(command.agent, longer_than_every_limit),
             of(Fault::cut_store, command.agent, longer_than_every_limit)};
 }
 
-Told leader_is_cut_off(const Reference&, const Released& command) {
+Injected leader_is_cut_off(const Reference&, const Released& command) {
     if (command.members < 2) return {};  // there is no leader, or no other member
     return {cut_off(*command.leader, longer_than_every_limit)};
 }
 
 // Rolls the volume back to its state half-way between the first fault and this boundary.
-Told volume_is_rolled_back(const Reference& reference, const Released& command) {
-    const auto& told = reference.tape.episodes;
-    const Span begin = told.empty() ? Span{} : told.front().at;
+Injected volume_is_rolled_back(const Reference& reference, const Released& command) {
+    const auto& scripted = reference.tape.episodes;
+    const Span begin = scripted.empty() ? Span{} : scripted.front().at;
     Episode save = of(Fault::save, command.agent);
     const Span at = command.at - Kernel(reference.tape.seed).now;
     save.at = Span{(begin.us + at.us) / 2 / 1'000 * 1'000};

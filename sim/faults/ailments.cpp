@@ -92,7 +92,7 @@ void Episodes::refresh_processes() {
     for (std::uint8_t o = 0; o < World::size; ++o) {
         Agent& agent = *world_.agents[o];
         if (around[o] != world_.cluster.surroundings(o)) world_.cluster.surround(o, around[o]);
-        agent.tell_twice(is_active(Fault::tell_twice, o));
+        agent.post_twice(is_active(Fault::post_twice, o));
         agent.report_falsely(number_of_active(Fault::false_reports, o));
         if (is_active(Fault::stop_clock, o)) pace[o] = Agent::standing_pace;
         if (pace[o] != agent.pace()) agent.set_pace(pace[o]);
@@ -120,7 +120,7 @@ std::string Episodes::still_suffers(std::uint8_t o) const {
     if (world_.agents[o]->halted()) return "still has an agent that met what it does not know";
     if (world_.network.swallows(o, o)) return "is still sent nothing that is large";
     if (world_.agents[o]->pace() != Agent::usual_pace) return "still has a clock of its own pace";
-    if (world_.agents[o]->tells_twice()) return "is still told all twice";
+    if (world_.agents[o]->posts_twice()) return "still gets every event twice";
     if (left_over_[o]) return "still has an etcd that is left over";
     return wrong_[o] != 0 ? "still has the wrong etcd" : "";
 }

@@ -126,7 +126,7 @@ constexpr FaultKind kinds[] = {
     {auth,           "auth",          etcd,    transient,     Shape::none,           lasting, 0, 0,       ""},
     {flip_journal,   "flip journal",  journal, transient,     Shape::replica,        at_once, 0, 0,       ""},
     {full_journal,   "full journal",  journal, transient,     Shape::replica,        lasting, 0, 0,       ""},
-    {tell_twice,     "tell twice",    journal, transient,     Shape::replica,        lasting, 0, 0,       ""},
+    {post_twice,     "post twice",    journal, transient,     Shape::replica,        lasting, 0, 0,       ""},
     {wipe_most,      "wipe most",     person,  data_loss,     Shape::replica,        at_once, 0, 0,       "S4 L1"},
     {pause_all,      "pause agents",  person,  transient,     Shape::none,           lasting, 0, 0,       ""},
     {clock_fast,     "clock fast",    clock,   transient,     Shape::replica_number, lasting, 1, 500,     ""},

@@ -117,7 +117,7 @@ enum class Fault : std::uint8_t {
     auth,
     flip_journal,
     full_journal,
-    tell_twice,
+    post_twice,
     wipe_most,
     pause_all,
     clock_fast,

@@ -297,7 +297,7 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::slow_apply:
         case Fault::auth:
         case Fault::full_journal:
-        case Fault::tell_twice:
+        case Fault::post_twice:
         case Fault::pause_all:
         case Fault::clock_fast:
         case Fault::clock_slow:
@@ -472,7 +472,7 @@ std::vector<std::string> Episodes::audit() const {
         if (world_.agents[o]->frozen()) found.push_back("the agent of " + name + " still rests");
         if (world_.cluster.process(o).frozen) found.push_back("etcd of " + name + " still rests");
         if (world_.agents[o]->crash_planned()) found.push_back(name + " is still to crash");
-        if (world_.watch_lag[o] != Span{}) found.push_back(name + " still hears late");
+        if (world_.watch_lag[o] != Span{}) found.push_back(name + " still has a lagging watch");
         if (const std::string what = still_suffers(o); !what.empty())
             found.push_back(name + " " + what);
     }

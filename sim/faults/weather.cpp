@@ -79,7 +79,7 @@ void Episodes::refresh_network() {
                               std::any_of(active_.begin(), active_.end(), [&](const Active& one) {
                                   return cuts(one.episode, world_.kernel.now - one.since, from, to);
                               }));
-            if (cut == !network.hears(from, to)) continue;
+            if (cut == !network.delivers(from, to)) continue;
             moved = true;
             if (cut)
                 network.cut(from, to);

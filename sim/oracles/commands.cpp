@@ -123,9 +123,9 @@ void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     const Rebuild& order = *write.record.rebuild;
     // An order that is written back over an older record rests on the reports in it.
     const bool is_next = write.record.revision.value == now->revision.value + 1;
-    const auto& told = is_next ? now->replicas : write.record.replicas;
-    const ReplicaEntry* chosen = told.find(order.survivor);
-    for (const auto& [ordinal, entry] : told)
+    const auto& candidates = is_next ? now->replicas : write.record.replicas;
+    const ReplicaEntry* chosen = candidates.find(order.survivor);
+    for (const auto& [ordinal, entry] : candidates)
         if (entry.surviving &&
             (chosen == nullptr || !chosen->surviving || *chosen->surviving < *entry.surviving))
             report("S7", name(order.survivor) + " is to be rebuilt from, and " + name(ordinal) +
@@ -148,10 +148,10 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     ++findings_.counts.rebuilds;
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const EtcdData* old = world_.cluster.data(other);
-        const bool told = world_.network.linked(o, other) &&
-                          world_.network.linked_since(o, other) + unknowable < world_.kernel.now;
+        const bool visible = world_.network.linked(o, other) &&
+                             world_.network.linked_since(o, other) + unknowable < world_.kernel.now;
         const Process& p = world_.cluster.process(other);
-        if (other != o && told && old != nullptr && old->cluster == volume.data->cluster &&
+        if (other != o && visible && old != nullptr && old->cluster == volume.data->cluster &&
             p.answers() && p.up_since + unknowable < world_.kernel.now)
             report("S3", name(Ordinal{o}) + " is rebuilt while " + name(Ordinal{other}) +
                              " runs in the epoch before");
@@ -282,9 +282,9 @@ void Oracles::check_evidence_of_loss(std::uint8_t agent, const View& target) {
     // The agent may take the member for silent if it had no connection, or if the member served
     // only between two probes.
     const Instant lately = world_.kernel.now - Span{world_.config.policy.unresponsive_after.us / 2};
-    const bool heard = world_.network.linked(agent, o) &&
-                       world_.network.linked_since(agent, o) < lately && steady_at_[o] > lately;
-    if (heard)
+    const bool reachable = world_.network.linked(agent, o) &&
+                           world_.network.linked_since(agent, o) < lately && steady_at_[o] > lately;
+    if (reachable)
         report("S12", name(Ordinal{o}) + " is removed, and served " +
                           std::to_string((world_.kernel.now - steady_at_[o]).us / 1'000'000) +
                           " s ago");

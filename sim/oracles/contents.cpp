@@ -19,7 +19,7 @@ std::uint64_t Contents::list_of(std::uint8_t leader) const {
 
 // Only comparisons of voters count: missing content on a learner says nothing about the leader. A
 // member that a majority agrees with is no longer a suspect, whichever agent suspected it.
-void Contents::told(std::uint8_t agent, CommandId asked, const ContentCompared& compared) {
+void Contents::observed(std::uint8_t agent, CommandId asked, const ContentCompared& compared) {
     const auto leader = world_.cluster.able_leader();
     const Command* command = world_.agents[agent]->state().in_flight.find(asked);
     if (!leader || command == nullptr) return;
@@ -160,30 +160,31 @@ bool Contents::was_dropped(const State& finder, Suspect& suspect) {
 // The agent that found the difference can report it: both run, are connected, and know the same
 // cluster (its lineage and epoch).
 bool Contents::in_touch(std::uint8_t finder, std::uint8_t o, const Suspect& suspect) const {
-    const Agent& teller = *world_.agents[finder];
-    const Agent& hearer = *world_.agents[o];
-    if (!teller.alive() || teller.life() != suspect.life) return false;
+    const Agent& sender = *world_.agents[finder];
+    const Agent& receiver = *world_.agents[o];
+    if (!sender.alive() || sender.life() != suspect.life) return false;
     if (finder == o) return true;
     if (world_.config.policy.peers_wait == Span{}) return false;
     const Span enough = world_.config.policy.probe_period * 3;
     const Instant since = std::max({suspect.found_at, world_.network.linked_since(finder, o),
-                                    teller.runs_since(), hearer.runs_since()});
-    const auto& told = teller.state().facts.record;
-    const auto& known = hearer.state().facts.record;
-    return world_.network.linked(finder, o) && !teller.frozen() && !hearer.frozen() && told &&
-           known && told->lineage == known->lineage && told->epoch == known->epoch &&
+                                    sender.runs_since(), receiver.runs_since()});
+    const auto& senders = sender.state().facts.record;
+    const auto& known = receiver.state().facts.record;
+    return world_.network.linked(finder, o) && !sender.frozen() && !receiver.frozen() && senders &&
+           known && senders->lineage == known->lineage && senders->epoch == known->epoch &&
            since + enough <= world_.kernel.now;
 }
 
 // After a report the agent knows it for two checks, without another report.
 bool Contents::must_know(std::uint8_t finder, std::uint8_t o, Suspect& suspect) const {
     if (in_touch(finder, o, suspect)) {
-        suspect.told = true;
+        suspect.reported = true;
         suspect.in_touch_at = world_.kernel.now;
     }
     const Span kept = world_.config.policy.hash_check_period * 2;
-    const bool told_in_this_life = suspect.in_touch_at >= world_.agents[o]->runs_since();
-    return suspect.told && told_in_this_life && world_.kernel.now < suspect.in_touch_at + kept;
+    const bool reported_in_this_life = suspect.in_touch_at >= world_.agents[o]->runs_since();
+    return suspect.reported && reported_in_this_life &&
+           world_.kernel.now < suspect.in_touch_at + kept;
 }
 
 // When the members have changed, it is open again whether this one differs. An agent that compares
@@ -199,7 +200,7 @@ void Contents::check_suspect(std::uint8_t finder, std::uint8_t o) {
     const bool so = leader && data != nullptr && data->id == suspect->id &&
                     suspect->list == list_of(*leader) && truly_differs(o) &&
                     must_know(finder, o, *suspect);
-    if (so) ++(own ? findings_.counts.suspects : findings_.counts.suspects_told);
+    if (so) ++(own ? findings_.counts.suspects : findings_.counts.suspects_reported);
     if (!so || !agent.says_ready()) {
         suspect->ready_since = Instant{};
         return;

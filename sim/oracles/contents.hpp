@@ -18,7 +18,7 @@ class Contents : private PartOfOracles {
   public:
     Contents(World& world, Findings& findings) : PartOfOracles(world, findings) {}
 
-    void told(std::uint8_t agent, CommandId asked, const ContentCompared& compared);
+    void observed(std::uint8_t agent, CommandId asked, const ContentCompared& compared);
     void audit();
 
   private:
@@ -40,9 +40,9 @@ class Contents : private PartOfOracles {
         MemberId id;
         std::uint64_t list = 0;  // a digest of the member list at that time
         Instant found_at;
-        bool told = false;    // the member's agent must know it
-        Instant in_touch_at;  // when the agent that found it could last report it
-        Instant ready_since;  // reported ready all the same since then; zero: it is not
+        bool reported = false;  // the member's agent must know it
+        Instant in_touch_at;    // when the agent that found it could last report it
+        Instant ready_since;    // reported ready all the same since then; zero: it is not
     };
 
     void watch(std::uint8_t leader);

@@ -47,7 +47,7 @@ bool Detection::reads_the_store(std::uint8_t agent) const {
 
 // No agent can connect to an etcd whose certificate is not valid, not even the agent of the same
 // replica (fault "expired"). So no agent can see what only that etcd knows.
-bool Detection::hears_its_etcd(std::uint8_t agent) {
+bool Detection::reaches_its_etcd(std::uint8_t agent) {
     if (!sees(agent)) return false;
     if (world_.network.connects(agent, agent)) return true;
     ++findings_.counts.unheard;
@@ -59,7 +59,7 @@ bool Detection::hears_its_etcd(std::uint8_t agent) {
 void Detection::look_at_alarm(std::uint8_t o) {
     const Agent& agent = *world_.agents[o];
     const Process& etcd = world_.cluster.process(o);
-    const bool stands = world_.cluster.serves(o) && !etcd.accused.empty() && hears_its_etcd(o);
+    const bool stands = world_.cluster.serves(o) && !etcd.accused.empty() && reaches_its_etcd(o);
     std::uint64_t of = 0;
     if (stands && !agent.halted()) of = mix(mix(o + 1, agent.life()), etcd.incarnation);
     if (of != 0) ++findings_.counts.accused;
@@ -94,7 +94,7 @@ void Detection::look_at_volume(std::uint8_t o) {
 
 // The agent with authority keeps all others from acting. While its clock stands still, none of its
 // time limits is reached.
-bool Detection::time_stands_for_who_acts() const {
+bool Detection::acting_clock_stands() const {
     return std::any_of(world_.agents.begin(), world_.agents.end(), [](const auto& agent) {
         return agent->alive() && !agent->ages() &&
                agent->state().authority.phase == AuthorityPhase::holding;
@@ -108,9 +108,9 @@ void Detection::look_at_learner() {
     const auto leader = world_.cluster.able_leader();
     std::uint64_t of = 0;
     std::uint8_t silent = 0;
-    if (leader && hears_its_etcd(*leader) && reads_the_store(*leader) &&
+    if (leader && reaches_its_etcd(*leader) && reads_the_store(*leader) &&
         world_.store.desired.replicas > 0 && !world_.cluster.asks_for_passwords() &&
-        !time_stands_for_who_acts())
+        !acting_clock_stands())
         for (const View& view : world_.cluster.process(*leader).conf) {
             const bool quiet = !world_.cluster.process(view.ordinal).answers() ||
                                !world_.network.linked(*leader, view.ordinal);

@@ -33,8 +33,8 @@ class Detection : private PartOfOracles {
     void look_at_volume(std::uint8_t o);
     void look_at_learner();
     bool sees(std::uint8_t agent) const;
-    bool hears_its_etcd(std::uint8_t agent);
-    bool time_stands_for_who_acts() const;
+    bool reaches_its_etcd(std::uint8_t agent);
+    bool acting_clock_stands() const;
     bool reads_the_store(std::uint8_t agent) const;
     Span bound() const;
 

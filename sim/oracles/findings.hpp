@@ -51,17 +51,18 @@ struct OracleCounts {
     std::uint64_t processes = 0;      // S10: processes that were started
     std::uint64_t differing = 0;      // S14: looks at voters that differ and could be compared
     std::uint64_t suspects = 0;       // S14: looks at members that their own agents found to differ
-    std::uint64_t suspects_told = 0;  // S14: looks at members that another agent found to differ
-    std::uint64_t ready = 0;          // S15: looks at replicas that are reported ready
-    std::uint64_t observations = 0;   // S22: observations of more than the agent's own replica
-    std::uint64_t accused = 0;        // L4: looks at CORRUPT alarms
-    std::uint64_t unheard = 0;        // L4: looks at etcds that no agent can connect to
-    std::uint64_t amnesiacs = 0;      // L4: looks at volumes that are not what their member ran on
-    std::uint64_t stuck = 0;          // L4: looks at learners that are silent for too long
-    std::uint64_t scalings = 0;       // L6: scalings that nothing disturbed
-    std::uint64_t outages = 0;        // L8: looks at healthy members without the store
-    std::uint64_t ended = 0;          // L11: commands that got their outcome
-    std::uint64_t unfinished = 0;     // L11: looks at agents that have begun something
+    std::uint64_t suspects_reported =
+        0;                           // S14: looks at members that another agent found to differ
+    std::uint64_t ready = 0;         // S15: looks at replicas that are reported ready
+    std::uint64_t observations = 0;  // S22: observations of more than the agent's own replica
+    std::uint64_t accused = 0;       // L4: looks at CORRUPT alarms
+    std::uint64_t unheard = 0;       // L4: looks at etcds that no agent can connect to
+    std::uint64_t amnesiacs = 0;     // L4: looks at volumes that are not what their member ran on
+    std::uint64_t stuck = 0;         // L4: looks at learners that are silent for too long
+    std::uint64_t scalings = 0;      // L6: scalings that nothing disturbed
+    std::uint64_t outages = 0;       // L8: looks at healthy members without the store
+    std::uint64_t ended = 0;         // L11: commands that got their outcome
+    std::uint64_t unfinished = 0;    // L11: looks at agents that have begun something
     InvariantCounts core;
 };
 
@@ -96,7 +97,7 @@ inline constexpr OracleCounter oracle_counters[] = {
     {"S10 processes started", &OracleCounts::processes},
     {"S14 looks at voters that differ", &OracleCounts::differing},
     {"S14 looks at members that are known to differ", &OracleCounts::suspects},
-    {"S14 looks at members that another agent knows to differ", &OracleCounts::suspects_told},
+    {"S14 looks at members that another agent knows to differ", &OracleCounts::suspects_reported},
     {"S15 looks at replicas that say they are ready", &OracleCounts::ready},
     {"S22 observations of others", &OracleCounts::observations},
     {"L4 looks at CORRUPT alarms", &OracleCounts::accused},

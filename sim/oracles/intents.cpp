@@ -86,13 +86,13 @@ void Intents::issued(std::uint8_t agent, const Command& command) {
     desk.open[command.id] = Open{name_of(command.body), due, false, {}};
 }
 
-void Intents::told(std::uint8_t agent, const CommandEnded& ended) {
+void Intents::observed(std::uint8_t agent, const CommandEnded& ended) {
     Desk& desk = desks_[agent];
     const auto found = desk.open.find(ended.id);
     if (desk.life != world_.agents[agent]->life() || found == desk.open.end()) return;
     if (found->second.ended)
         findings_.report("L11",
-                         name(agent) + " is told twice how its " + found->second.name + " ended");
+                         name(agent) + " learns twice how its " + found->second.name + " ended");
     found->second.ended = true;
     found->second.ended_at = world_.kernel.now;
     ++findings_.counts.ended;
@@ -128,7 +128,7 @@ void Intents::look_at(std::uint8_t agent, Desk& desk) {
         if (!open.ended && open.due + limits::outcome_grace + retry >= now) return false;
         if (open.ended && open.ended_at + unknowable >= now) return false;
         if (!open.ended)
-            findings_.report("L11", name(agent) + " is never told how its " + open.name + " ended");
+            findings_.report("L11", name(agent) + " never learns how its " + open.name + " ended");
         else if (state.in_flight.contains(id))
             findings_.report("L11",
                              name(agent) + " still waits for a " + open.name + " that has ended");

@@ -22,7 +22,7 @@ class Intents : private PartOfOracles {
     Intents(World& world, Findings& findings) : PartOfOracles(world, findings) {}
 
     void issued(std::uint8_t agent, const Command& command);
-    void told(std::uint8_t agent, const CommandEnded& ended);
+    void observed(std::uint8_t agent, const CommandEnded& ended);
     void audit();
 
   private:

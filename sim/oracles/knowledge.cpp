@@ -33,7 +33,7 @@ struct Impossible {
         if (std::holds_alternative<AuthorityGranted>(ended.result)) return without_store();
         if (const auto* compared = std::get_if<ContentCompared>(&ended.result))
             for (const auto& [ordinal, hash] : compared->hashes)
-                if (hash.answered && !hears_process(ordinal)) return "a hash that was cut off";
+                if (hash.answered && !reaches_process(ordinal)) return "a hash that was cut off";
         return {};
     }
     std::string operator()(const AgentStarted&) const { return {}; }
@@ -48,10 +48,10 @@ struct Impossible {
     std::string unheard(Ordinal of) const {
         ++counted;
         const auto o = static_cast<std::uint8_t>(of.value);
-        const bool heard = world.network.linked(agent, o) && world.cluster.process(o).answers();
-        return heard ? "" : "an etcd that it does not hear";
+        const bool reachable = world.network.linked(agent, o) && world.cluster.process(o).answers();
+        return reachable ? "" : "an etcd that it cannot reach";
     }
-    bool hears_process(Ordinal of) const {
+    bool reaches_process(Ordinal of) const {
         ++counted;
         const auto o = static_cast<std::uint8_t>(of.value);
         return world.network.linked(agent, o) && world.cluster.process(o).up();
@@ -64,11 +64,11 @@ struct Impossible {
 
 }  // namespace
 
-void Knowledge::told(std::uint8_t agent, const Observation& observation) {
+void Knowledge::observed(std::uint8_t agent, const Observation& observation) {
     const std::string why =
         std::visit(Impossible{world_, agent, findings_.counts.observations}, observation);
     if (!why.empty())
-        findings_.report("S22", name(agent) + " is told of " + why + ": " + name_of(observation));
+        findings_.report("S22", name(agent) + " observes " + why + ": " + name_of(observation));
 }
 
 }  // namespace quorate::sim

@@ -15,7 +15,7 @@ class Knowledge : private PartOfOracles {
   public:
     Knowledge(World& world, Findings& findings) : PartOfOracles(world, findings) {}
 
-    void told(std::uint8_t agent, const Observation& observation);
+    void observed(std::uint8_t agent, const Observation& observation);
 };
 
 }  // namespace quorate::sim

@@ -63,22 +63,22 @@ void Oracles::record_changed() {
     record_was_changed_ = true;
     restored_unaware_ = restored_;
     for (std::uint8_t o = 0; o < Network::size; ++o)
-        if (lost_[o]) note_what_can_tell(o);
+        if (lost_[o]) note_loss_witness(o);
 }
 
-void Oracles::rolled_back(std::uint8_t o) { note_what_can_tell(o); }
+void Oracles::rolled_back(std::uint8_t o) { note_loss_witness(o); }
 
 // A loss that the record shows is always found. One that only a peer can show is judged when the
 // volume starts. A volume from between its claim and etcd's first write looks as if etcd never ran
 // on it. A volume with the newest existing record cannot be compared with anything outside of it.
-void Oracles::note_what_can_tell(std::uint8_t o) {
-    could_tell_[o].reset();
+void Oracles::note_loss_witness(std::uint8_t o) {
+    loss_witness_[o].reset();
     const Volume& volume = world_.volumes[o];
     if (!volume.identity || volume.identity->ordinal != Ordinal{o}) return;
     const VolumeIdentity& identity = *volume.identity;
     const LogPosition last = volume.data ? volume.data->last() : LogPosition{};
     const MemberId id = volume.data ? volume.data->id : lost_as_[o];
-    const auto tells = [&](const std::optional<ClusterRecord>& record) {
+    const auto reveals_loss = [&](const std::optional<ClusterRecord>& record) {
         if (!record || record->lineage != identity.lineage) return false;
         if (record->epoch < identity.epoch) return false;
         // The agent puts a newer record of its volume back, also when that went back as well.
@@ -92,11 +92,11 @@ void Oracles::note_what_can_tell(std::uint8_t o) {
             identity.nonce == entry->nonce || identity.nonce == entry->nonce_next;
         return !same_start || last < entry->high_water;
     };
-    if (tells(world_.store.record)) return;
+    if (reveals_loss(world_.store.record)) return;
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const Agent& agent = *world_.agents[other];
-        if (other != o && agent.alive() && tells(agent.state().facts.record)) {
-            could_tell_[o] = other;
+        if (other != o && agent.alive() && reveals_loss(agent.state().facts.record)) {
+            loss_witness_[o] = other;
             return;
         }
     }

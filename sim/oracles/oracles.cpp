@@ -37,7 +37,7 @@ bool some_agent_knows_that_it_ran(const World& world, const View& view) {
 }
 
 // The agent runs, and was connected to the other for long enough to have reported what it knows.
-bool hears_and_tells(const World& world, std::uint8_t by, std::uint8_t o) {
+bool exchanges_reports(const World& world, std::uint8_t by, std::uint8_t o) {
     const Agent& agent = *world.agents[o];
     const Instant lately = world.kernel.now - unknowable;
     return agent.alive() && !agent.frozen() && agent.runs_since() <= lately &&
@@ -51,7 +51,7 @@ bool no_agent_knows_more(const World& world, std::uint8_t by) {
         const auto& known = world.agents[o]->state().facts.record;
         const bool newer = known && (!there || known->lineage != there->lineage ||
                                      there->revision < known->revision);
-        if (newer && hears_and_tells(world, by, o)) return false;
+        if (newer && exchanges_reports(world, by, o)) return false;
     }
     return true;
 }
@@ -63,7 +63,7 @@ bool some_member_saw_it_form(const World& world, std::uint8_t by, const EtcdData
         const EtcdData* theirs = world.cluster.data(o);
         if (o == by || theirs == nullptr || theirs->cluster != data.cluster) continue;
         if (theirs->last_index() > world.store.record->founders.size() &&
-            hears_and_tells(world, by, o))
+            exchanges_reports(world, by, o))
             return true;
     }
     return false;
@@ -182,7 +182,7 @@ void Oracles::naming_founders(std::uint8_t by, const Lineage& lineage) {
     bool known = knows_another_cluster(by, lineage);
     for (std::uint8_t o = 0;
          o < std::min<std::size_t>(Network::size, world_.store.desired.replicas); ++o)
-        known |= o != by && hears_and_tells(world_, by, o) && knows_another_cluster(o, lineage);
+        known |= o != by && exchanges_reports(world_, by, o) && knows_another_cluster(o, lineage);
     no_agent_knew_ = record_was_changed_ && !known;
 }
 
@@ -209,7 +209,7 @@ void Oracles::founding(std::uint8_t o, const EtcdData& data) {
         ran_.erase(data.id.value);
     } else if (second) {
         report("S3", name(o) + " founds a second cluster");
-    } else if (again && !no_agent_can_tell(o, data)) {
+    } else if (again && !no_agent_can_detect(o, data)) {
         report("S3", name(o) + " founds again what it had founded before");
     }
     if (!known) clusters_.push_back(data.cluster);
@@ -311,29 +311,29 @@ void Oracles::after_event() {
     topology_seen_ = world_.cluster.topology();
     if (!world_.network.whole()) ++findings_.counts.cuts;
     std::uint32_t able = 0;
-    std::string who;
+    std::string committers;
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
         ++able;
-        who += " " + std::to_string(int{o});
+        committers += " " + std::to_string(int{o});
         note_voters(o);
     }
     if (able > 0) ++findings_.counts.able;
-    if (able > 1) report("S3", "several can commit at once: replicas" + who);
+    if (able > 1) report("S3", "several can commit at once: replicas" + committers);
 }
 
-void Oracles::told(std::uint8_t agent, const Observation& observation) {
-    knowledge_.told(agent, observation);
+void Oracles::observed(std::uint8_t agent, const Observation& observation) {
+    knowledge_.observed(agent, observation);
     // The member may have served only during this probe.
     const auto* probed = std::get_if<ReplicaProbed>(&observation);
     if (probed != nullptr && probed->ordinal == Ordinal{agent} && world_.cluster.serves(agent))
         served_at_[agent] = world_.kernel.now;
     const auto* ended = std::get_if<CommandEnded>(&observation);
     if (ended == nullptr) return;
-    intents_.told(agent, *ended);
+    intents_.observed(agent, *ended);
     if (const auto* compared = std::get_if<ContentCompared>(&ended->result))
-        contents_.told(agent, ended->id, *compared);
+        contents_.observed(agent, ended->id, *compared);
 }
 
 void Oracles::audit() {

@@ -43,7 +43,7 @@ class Oracles : private PartOfWorld {
     void founding(std::uint8_t o, const EtcdData& data);
     void starting(std::uint8_t o, const EtcdData& data);
     void listed(std::uint8_t o) { identities_.listed(o); }
-    void told(std::uint8_t agent, const Observation& observation);
+    void observed(std::uint8_t agent, const Observation& observation);
     void ended(std::uint8_t o);
     void established(std::uint8_t leader);
     void reconfigured(std::uint8_t leader);
@@ -143,11 +143,11 @@ class Oracles : private PartOfWorld {
     void check_floor(std::uint8_t o, const EtcdData& data);
     bool remembers(std::uint8_t peer, std::uint8_t o, MemberId id, LogPosition last) const;
     bool some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last) const;
-    void note_what_can_tell(std::uint8_t o);
+    void note_loss_witness(std::uint8_t o);
     bool knows_another_cluster(std::uint8_t o, const Lineage& than) const;
     bool founded(ClusterId cluster) const;
     void naming_founders(std::uint8_t by, const Lineage& lineage);
-    bool no_agent_can_tell(std::uint8_t o, const EtcdData& data) const;
+    bool no_agent_can_detect(std::uint8_t o, const EtcdData& data) const;
     bool misled(std::uint8_t o, const EtcdData& data) const;
     void excuse_start(std::uint8_t o, const EtcdData& data);
     void note_voters(std::uint8_t leader);
@@ -176,7 +176,7 @@ class Oracles : private PartOfWorld {
     std::array<bool, Network::size> lost_{};
     bool ever_lost_ = false;
     // The agent that knew, when the volume went back, a record that shows it.
-    std::array<std::optional<std::uint8_t>, Network::size> could_tell_{};
+    std::array<std::optional<std::uint8_t>, Network::size> loss_witness_{};
     std::array<bool, Network::size> looks_honest_{};    // lost, but nothing outside of it shows it
     std::array<MemberId, Network::size> same_start_{};  // rolled back, and only a peer can show it
     std::array<Instant, Network::size> lost_at_{};

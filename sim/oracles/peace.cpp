@@ -12,10 +12,10 @@ namespace {
 bool ends_soon(const World& world, std::uint8_t o) {
     const Pod& pod = world.pods[o];
     const bool terminating = pod.phase == Pod::Phase::terminating;
-    const bool told_to_stop = world.agents[o]->state().facts.stop_requested && !terminating;
+    const bool asked_to_stop = world.agents[o]->state().facts.stop_requested && !terminating;
     const Span half{world.config.pod_grace.us / 2};
     const bool late = terminating && pod.killed_at < world.kernel.now + half;
-    return told_to_stop || late || !world.cluster.medium(o).sound() ||
+    return asked_to_stop || late || !world.cluster.medium(o).sound() ||
            world.cluster.surroundings(o) != Surroundings{};
 }
 

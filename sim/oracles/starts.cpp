@@ -51,12 +51,12 @@ void Oracles::starting(std::uint8_t o, const EtcdData& data) {
 void Oracles::check_version(std::uint8_t o, const EtcdData& data) {
     const Version binary = world_.cluster.process(o).version;
     const Version agreed = data.cluster_version;
-    const std::string who = name(o) + " starts etcd " + to_text(binary);
+    const std::string subject = name(o) + " starts etcd " + to_text(binary);
     if (agreed != Version{}) {
         ++findings_.counts.versions;
-        if (minor_of(binary) < agreed) report("S18", who + " on data of " + to_text(agreed));
+        if (minor_of(binary) < agreed) report("S18", subject + " on data of " + to_text(agreed));
         if (minor_of(binary) > minor_after(agreed))
-            report("S18", who + " in a cluster at " + to_text(agreed));
+            report("S18", subject + " in a cluster at " + to_text(agreed));
     }
     for (const std::uint8_t other : last_voters_) {
         const Process& process = world_.cluster.process(other);
@@ -64,7 +64,7 @@ void Oracles::check_version(std::uint8_t o, const EtcdData& data) {
         ++findings_.counts.mixed;
         const auto [low, high] = std::minmax({minor_of(process.version), minor_of(binary)});
         if (minor_after(low) < high)
-            report("S18", who + " beside " + name(other) + " with " + to_text(process.version));
+            report("S18", subject + " beside " + name(other) + " with " + to_text(process.version));
     }
     check_floor(o, data);
 }
@@ -78,16 +78,17 @@ void Oracles::check_floor(std::uint8_t o, const EtcdData& data) {
     const Version floor = binary.minor == 6   ? Version{3, 5, 26}
                           : binary.minor == 7 ? Version{3, 6, 11}
                                               : Version{};
-    const std::string who = name(o) + " starts etcd " + to_text(binary);
-    if (data.served < floor) report("S18", who + " after " + to_text(data.served));
+    const std::string subject = name(o) + " starts etcd " + to_text(binary);
+    if (data.served < floor) report("S18", subject + " after " + to_text(data.served));
     for (const std::uint8_t voter : last_voters_) {
         const EtcdData* theirs = world_.cluster.data(voter);
         if (theirs == nullptr || lost_[voter] || theirs->cluster != data.cluster) continue;
         if (theirs->served != Version{} && theirs->served < floor)
-            report("S18", who + " while " + name(voter) + " has run " + to_text(theirs->served));
+            report("S18",
+                   subject + " while " + name(voter) + " has run " + to_text(theirs->served));
     }
     if (binary.minor == 6 && !data.unpromoted.empty())
-        report("S18", who + " on a database that lacks a promotion");
+        report("S18", subject + " on a database that lacks a promotion");
 }
 
 // The agent of `peer` could have reported a higher position to the agent of `o` before the start:
@@ -116,8 +117,8 @@ bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last
 // together with a member that is down it may lose writes that were acknowledged since.
 void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
     // The agent that knew the newer record may have ended since the volume went back.
-    if (could_tell_[o] && !world_.agents[*could_tell_[o]]->alive()) note_what_can_tell(o);
-    const bool excused = no_agent_can_tell(o, data) || misled(o, data);
+    if (loss_witness_[o] && !world_.agents[*loss_witness_[o]]->alive()) note_loss_witness(o);
+    const bool excused = no_agent_can_detect(o, data) || misled(o, data);
     same_start_[o] = MemberId{};
     if (!excused) return;
     ++findings_.counts.unknowable;
@@ -126,7 +127,7 @@ void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
     ran_[data.id.value] = Ran{data.last(), data.term, o};
 }
 
-bool Oracles::no_agent_can_tell(std::uint8_t o, const EtcdData& data) const {
+bool Oracles::no_agent_can_detect(std::uint8_t o, const EtcdData& data) const {
     return same_start_[o] == data.id && !some_agent_remembers(o, data.id, data.last());
 }
 

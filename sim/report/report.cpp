@@ -38,7 +38,7 @@ std::string last_lines(const std::string& text, std::size_t count) {
     return out;
 }
 
-std::string told(const Tape& tape) {
+std::string story_text(const Tape& tape) {
     std::string text;
     Story story(text);
     run_tape(tape, {.onlooker = &story});
@@ -131,8 +131,8 @@ std::string explained(const Tape& tape, std::size_t lines) {
 }
 
 std::string first_difference(const Tape& a, const Tape& b) {
-    const std::vector<std::string> ours = lines_of(told(a));
-    const std::vector<std::string> theirs = lines_of(told(b));
+    const std::vector<std::string> ours = lines_of(story_text(a));
+    const std::vector<std::string> theirs = lines_of(story_text(b));
     std::size_t at = 0;
     while (at < ours.size() && at < theirs.size() && ours[at] == theirs[at])
         ++at;

@@ -58,7 +58,7 @@ class Chain final : public Onlooker {
     struct Link {
         Happening event;
         std::uint64_t digest = 0;
-        std::size_t told = 0;  // the length of the story after this event
+        std::size_t story_size = 0;  // the length of the story after this event
     };
 
     void said(const World& world, const std::string& line) override { story_.said(world, line); }
@@ -71,19 +71,20 @@ class Chain final : public Onlooker {
     }
 
     const std::vector<Link>& links() const { return links_; }
-    std::string told_before(std::size_t at) const {
+    std::string story_before(std::size_t at) const {
         constexpr std::size_t lines = 12;
-        const std::size_t end = at == 0 ? 0 : links_[at - 1].told;
+        const std::size_t end = at == 0 ? 0 : links_[at - 1].story_size;
         std::size_t begin = end;
         for (std::size_t line = 0; line < lines && begin > 1; ++line)
             begin = text_.rfind('\n', begin - 2) + 1;  // npos + 1 is the first character
         return text_.substr(begin, end - begin);
     }
-    std::string told_from(std::size_t at) const {
+    std::string story_from(std::size_t at) const {
         constexpr std::size_t events = 40;
         if (at >= links_.size()) return {};
-        const std::size_t begin = at == 0 ? 0 : links_[at - 1].told;
-        return text_.substr(begin, links_[std::min(at + events, links_.size() - 1)].told - begin);
+        const std::size_t begin = at == 0 ? 0 : links_[at - 1].story_size;
+        return text_.substr(begin,
+                            links_[std::min(at + events, links_.size() - 1)].story_size - begin);
     }
 
   private:
@@ -133,10 +134,10 @@ std::string where_they_differ(const Tape& tape, const LifeOptions& options) {
     if (at == first.links().size() && at == second.links().size())
         return "the same life again when it was lived twice more";
     std::string text = "event " + std::to_string(at + 1) + " is the first that differs\n";
-    text += "both, before:\n" + first.told_before(at);
+    text += "both, before:\n" + first.story_before(at);
     for (const auto& [name, chain] : {std::pair("first", &first), std::pair("second", &second)})
         text += std::string("the ") + name + ", " + event_text(*chain, at) + ":\n" +
-                chain->told_from(at);
+                chain->story_from(at);
     return text;
 }
 

@@ -14,7 +14,7 @@
 //   FAULT [for 20s]                     one of sim/faults/catalogue.cpp: "kill etcd 1", "wipe 2",
 //       "hold 0 for 20s"; without a time it lasts until the faults end, or until
 //   heal · free N · thaw N              end faults of the network, a held replica, a frozen one
-//   accuse nobody · disarm N|nobody|nospace · store MIB · erase MIB · approve
+//   accuse no-member · disarm N|no-member|nospace · store MIB · erase MIB · approve
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
 //   settle                              faults end; then steady, within ten minutes
 //   expect steady within 60s
@@ -233,7 +233,7 @@ class Runner {
                    : "no member leads any more";
     }
 
-    // Alarms of etcd's own checks, and their disarming by a person: "accuse 1", "accuse nobody".
+    // Alarms of etcd's own checks, and their disarming by a person: "accuse 1", "accuse no-member".
     std::string alarm(const Words& words) {
         const auto leader = world_->cluster.able_leader();
         if (!leader) return "no member leads";
@@ -244,8 +244,8 @@ class Runner {
         MemberId id;
         if (const auto one = replica(words, 1)) {
             if (const EtcdData* data = world_->cluster.data(*one)) id = data->id;
-        } else if (words.size() != 2 || words[1] != "nobody") {
-            return "accuse and disarm want a replica, or nobody";
+        } else if (words.size() != 2 || words[1] != "no-member") {
+            return "accuse and disarm want a replica, or no-member";
         }
         const EntryKind kind = words[0] == "accuse" ? EntryKind::accuse : EntryKind::disarm;
         return world_->cluster.alarm(*leader, kind, id, 0) ? "" : "the leader takes nothing";
@@ -358,7 +358,7 @@ class Runner {
 
     std::string says_ready(const Words& words, bool expected) const {
         const auto o = replica(words, 2);
-        if (!o) return "whether who is ready?";
+        if (!o) return "ready needs a replica";
         const bool ready = world_->agents[*o]->says_ready();
         return ready == expected ? ""
                : ready           ? "it says that it is ready"
@@ -477,8 +477,9 @@ ScriptOutcome run_script(const std::string& text, Onlooker* onlooker) {
 LivedScript live_script(const std::string& text, Onlooker* onlooker) {
     Milestones milestones(onlooker);
     LivedScript lived{run_script(text, &milestones), milestones.lines(), {}};
-    lived.told.push_back(lived.outcome.ending);
-    if (const auto golden = golden_in(text)) lived.differs = first_difference(*golden, lived.told);
+    lived.transcript.push_back(lived.outcome.ending);
+    if (const auto golden = golden_in(text))
+        lived.differs = first_difference(*golden, lived.transcript);
     return lived;
 }
 

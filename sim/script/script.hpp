@@ -25,7 +25,7 @@ ScriptOutcome run_script(const std::string& text, Onlooker* onlooker = nullptr);
 
 struct LivedScript {
     ScriptOutcome outcome;
-    Lines told;           // the right golden block: the milestones and the ending
+    Lines transcript;     // the right golden block: the milestones and the ending
     std::string differs;  // the difference from its golden block; empty: none, or there is no block
 };
 LivedScript live_script(const std::string& text, Onlooker* onlooker = nullptr);

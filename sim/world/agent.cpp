@@ -92,12 +92,12 @@ void Agent::start() {
     waiting_.clear();
     probed_.clear();
     runs_backup_ = false;
-    told_.fill(Told{});
-    told_list_.reset();
-    told_desired_.reset();
-    told_record_ = false;
-    told_revision_ = RecordRevision{};
-    told_version_ = 0;
+    posted_.fill(PostedStatus{});
+    posted_list_.reset();
+    posted_desired_.reset();
+    posted_record_ = false;
+    posted_revision_ = RecordRevision{};
+    posted_version_ = 0;
     lease_ = Fence{};
     if (volume.journal.owner != self_)
         world_.set_journal_aside(self_);  // it belongs to another replica
@@ -159,21 +159,21 @@ void Agent::leave(const std::string&) {
 void Agent::post(Observation observation) {
     if (!alive_) return;
     world_.kernel.note_deed(std::uint64_t{self_} << 8 | observation.index());
-    world_.oracles.told(self_, observation);
+    world_.oracles.observed(self_, observation);
     // A joining replica needs answers that were asked for after the record arrived, so all probe
     // results are posted again [adapters/host/agent.cpp].
     if (std::holds_alternative<RecordSeen>(observation) &&
         state().replica.phase != ReplicaPhase::serving)
-        for (Told& told : told_)
-            told.status.reset();
+        for (PostedStatus& posted : posted_)
+            posted.status.reset();
     // The core drops what it knew of this etcd, so an equal answer of the next one is posted again
     // [adapters/host/outbox.cpp Outbox::etcd_exited].
     if (std::holds_alternative<EtcdExited>(observation)) {
-        told_[self_].status.reset();
-        told_list_.reset();
+        posted_[self_].status.reset();
+        posted_list_.reset();
     }
     if (twice_ && is_seen(observation)) {
-        world_.faults.felt(Fault::tell_twice);
+        world_.faults.felt(Fault::post_twice);
         inbox_.push_back(observation);
     }
     inbox_.push_back(std::move(observation));
@@ -185,7 +185,7 @@ void Agent::post(Observation observation) {
 // What a stop means depends on the desired replicas. So they are read first, as the host does.
 void Agent::ask_to_stop() {
     const bool unread = !read_store();
-    if (unread) told_desired_.reset();  // posted once they can be read, even if unchanged
+    if (unread) posted_desired_.reset();  // posted once they can be read, even if unchanged
     post(StopRequested{unread});
 }
 
@@ -351,16 +351,17 @@ void Agent::probe() {
         if (status.serves) world_.cluster.read_through(o);
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
         all_serve &= status.serves;
-        Told& told = told_[o];
-        const bool changed = !told.status || without_growth(*told.status) != without_growth(status);
-        if (changed || world_.kernel.now >= told.at + world_.config.policy.heartbeat_period) {
-            told = {status, world_.kernel.now};
+        PostedStatus& posted = posted_[o];
+        const bool changed =
+            !posted.status || without_growth(*posted.status) != without_growth(status);
+        if (changed || world_.kernel.now >= posted.at + world_.config.policy.heartbeat_period) {
+            posted = {status, world_.kernel.now};
             post(ReplicaProbed{ordinal, status});
         }
         if (o != self_ || !status.answers || status.learner) continue;
         auto list = world_.cluster.members(o, Freshness::local);
-        if (list && told_list_ != list) {
-            told_list_ = list;
+        if (list && posted_list_ != list) {
+            posted_list_ = list;
             post(MembersSeen{std::move(*list)});
         }
     }
@@ -409,7 +410,7 @@ void Agent::happen(const Happening& what) {
     if (what.kind == Kind::peer_letter) return read_letter(what.payload);
     if (what.kind == Kind::watch) return watching_ ? look_at_api() : void();
     if (what.kind == Kind::relist) return relist();
-    if (what.kind == Kind::news_again) return hear_again(what.payload);
+    if (what.kind == Kind::news_again) return post_version_again(what.payload);
     if (what.kind == Kind::execute) return execute(what.payload);
     if (what.kind == Kind::answer_overdue) {
         const CommandId id = waiting_[what.payload].command.id;

@@ -82,8 +82,8 @@ class Agent final : private PartOfWorld,
     void die();         // ends at once, with its etcd
     void leave_etcd();  // ends at once; its etcd runs on
     // Posts every observation twice that a watch, a probe or a peer can repeat.
-    void tell_twice(bool twice) { twice_ = twice; }
-    bool tells_twice() const { return twice_; }
+    void post_twice(bool twice) { twice_ = twice; }
+    bool posts_twice() const { return twice_; }
     // `how`: the number of the fault, which selects what is false; nullopt: its reports are true.
     void report_falsely(std::optional<std::uint32_t> how) {
         false_reports_ = how;
@@ -125,7 +125,7 @@ class Agent final : private PartOfWorld,
     std::uint64_t decisions() const { return decisions_; }
 
   private:
-    struct Told {
+    struct PostedStatus {
         std::optional<MemberStatus> status;
         Instant at;
     };
@@ -145,9 +145,9 @@ class Agent final : private PartOfWorld,
         bool free = true;
     };
     struct Peer {
-        Remembered told;                           // what this agent last reported to it
-        std::optional<ContentFound> told_content;  // for content, without what grows
-        std::optional<Reach> told_reach;
+        Remembered reported;                           // what this agent last reported to it
+        std::optional<ContentFound> reported_content;  // for content, without what grows
+        std::optional<Reach> reported_reach;
         std::optional<PeerReport> posted;
         PeerReport posted_identities;  // without what grows by itself
         Instant reported_at;
@@ -181,9 +181,9 @@ class Agent final : private PartOfWorld,
     void look_at_api();
     void relist();
     void relist_later();
-    void hear_again(std::uint64_t version);
-    bool tell_desired(const std::optional<Desired>& desired);
-    bool tell_record(const std::optional<ClusterRecord>& record);
+    void post_version_again(std::uint64_t version);
+    bool post_desired(const std::optional<Desired>& desired);
+    bool post_record(const std::optional<ClusterRecord>& record);
     bool read_store();
     std::optional<Refused> api_refuses() const;
     std::optional<Refused> desired_moved_on();
@@ -194,10 +194,10 @@ class Agent final : private PartOfWorld,
     void begin_peers();
     void tick_peers();
     void exchange();
-    void tell(std::uint8_t peer, bool answered);
+    void send_report(std::uint8_t peer, bool answered);
     Letter& post_letter();
     void read_letter(std::uint32_t slot);
-    void hear(std::uint8_t from, const PeerReport& report);
+    void receive_report(std::uint8_t from, const PeerReport& report);
     void write_report(PeerReport& report);
     std::optional<Reach> reach_so_far() const;
 
@@ -229,13 +229,13 @@ class Agent final : private PartOfWorld,
 
     std::vector<Ordinal> probed_;
     bool runs_backup_ = false;
-    std::array<Told, 16> told_{};
-    std::optional<MemberList> told_list_;
-    std::optional<Desired> told_desired_;
-    bool told_record_ = false;
-    RecordRevision told_revision_;
+    std::array<PostedStatus, 16> posted_{};
+    std::optional<MemberList> posted_list_;
+    std::optional<Desired> posted_desired_;
+    bool posted_record_ = false;
+    RecordRevision posted_revision_;
     bool watching_ = false;
-    std::uint64_t told_version_ = 0;  // of the store, as the API numbers it
+    std::uint64_t posted_version_ = 0;  // of the store, as the API numbers it
     Fence lease_;
     Instant former_start_;  // of the state until AgentStarted is in the journal
     Instant runs_since_;

@@ -48,18 +48,18 @@ std::optional<Refused> Agent::api_refuses() const {
     return std::nullopt;
 }
 
-bool Agent::tell_desired(const std::optional<Desired>& desired) {
-    if (!desired || told_desired_ == desired) return false;
-    told_desired_ = desired;
+bool Agent::post_desired(const std::optional<Desired>& desired) {
+    if (!desired || posted_desired_ == desired) return false;
+    posted_desired_ = desired;
     post(DesiredSeen{*desired});
     return true;
 }
 
-bool Agent::tell_record(const std::optional<ClusterRecord>& record) {
+bool Agent::post_record(const std::optional<ClusterRecord>& record) {
     const RecordRevision now = record ? record->revision : RecordRevision{};
-    if (told_record_ && told_revision_ == now) return false;
-    told_record_ = true;
-    told_revision_ = now;
+    if (posted_record_ && posted_revision_ == now) return false;
+    posted_record_ = true;
+    posted_revision_ = now;
     post(RecordSeen{record, {}});
     return true;
 }
@@ -68,12 +68,12 @@ bool Agent::tell_record(const std::optional<ClusterRecord>& record) {
 void Agent::look_at_api() {
     if (!world_.network.reaches_store(self_) || world_.api.trouble.forbidden[self_]) return;
     const Api::Version& shown = world_.api.shown_to(self_);
-    if (shown.number < told_version_) world_.faults.felt(Fault::fail_over);
-    if (shown.number > told_version_ + 1 && world_.api.trouble.batched[self_].us > 0)
+    if (shown.number < posted_version_) world_.faults.felt(Fault::fail_over);
+    if (shown.number > posted_version_ + 1 && world_.api.trouble.batched[self_].us > 0)
         world_.faults.felt(Fault::batched);
-    const std::uint64_t before = std::exchange(told_version_, shown.number);
-    const bool desired = tell_desired(shown.desired);
-    const bool news = tell_record(shown.record) || desired;
+    const std::uint64_t before = std::exchange(posted_version_, shown.number);
+    const bool desired = post_desired(shown.desired);
+    const bool news = post_record(shown.record) || desired;
     if (news && !world_.api.shows_now(self_)) world_.faults.felt(Fault::stale_cache);
     const std::uint32_t repeated = world_.api.trouble.repeated;
     if (!news || before == 0 || repeated == 0 ||
@@ -90,13 +90,13 @@ void Agent::look_at_api() {
 }
 
 // A watch that begins at an old version reports that version again, and then all later changes.
-void Agent::hear_again(std::uint64_t number) {
+void Agent::post_version_again(std::uint64_t number) {
     const Api::Version* version = world_.api.version(number);
     if (version == nullptr || !watching_ || world_.api.trouble.repeated == 0 ||
         !world_.api_admits(self_))
         return;
-    const bool desired = tell_desired(version->desired);
-    if (tell_record(version->record) || desired) world_.faults.felt(Fault::repeated);
+    const bool desired = post_desired(version->desired);
+    if (post_record(version->record) || desired) world_.faults.felt(Fault::repeated);
     store_changed();
 }
 
@@ -113,12 +113,12 @@ void Agent::relist_later() {
 // At first the replicas connect to the servers in turn, later each to a random one.
 void Agent::relist() {
     const std::uint64_t any =
-        told_version_ == 0 ? self_ : world_.kernel.streams.draw(self_, Purpose::api);
+        posted_version_ == 0 ? self_ : world_.kernel.streams.draw(self_, Purpose::api);
     world_.api.connect(self_, static_cast<std::uint8_t>(any % Api::instances));
     if (api_refuses()) return relist_later();
-    const std::uint64_t before = told_version_;
+    const std::uint64_t before = posted_version_;
     look_at_api();
-    if (before != 0 && told_version_ != before) world_.faults.felt(Fault::drop_watch);
+    if (before != 0 && posted_version_ != before) world_.faults.felt(Fault::drop_watch);
     watching_ = !world_.api.trouble.gone;
     if (watching_) return;
     world_.faults.felt(Fault::watch_gone);
@@ -141,15 +141,15 @@ bool Agent::fail_over(std::uint8_t instance) {
 // Reads the store itself, not a cache. False: the desired replicas cannot be read.
 bool Agent::read_store() {
     if (api_refuses()) return false;
-    if (!world_.no_set()) tell_desired(world_.store.desired);
-    tell_record(world_.store.record);
+    if (!world_.no_set()) post_desired(world_.store.desired);
+    post_record(world_.store.record);
     return !world_.no_set();
 }
 
 std::optional<Refused> Agent::desired_moved_on() {
     if (auto no = api_refuses()) return no;
     if (world_.no_set()) return Refused{Refusal::precondition, "404 there is no StatefulSet"};
-    if (!tell_desired(world_.store.desired)) return std::nullopt;
+    if (!post_desired(world_.store.desired)) return std::nullopt;
     return Refused{Refusal::precondition, "other replicas are desired now"};
 }
 

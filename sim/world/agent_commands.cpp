@@ -364,7 +364,7 @@ struct Agent::Carry {
         world.oracles.defragmenting(o);
         if (!world.cluster.defragment(o))
             return refuse(Refusal::not_reachable, "connection refused");
-        agent.told_[o].status.reset();  // its size has changed
+        agent.posted_[o].status.reset();  // its size has changed
         const Span takes = world.cluster.surroundings(o).defrag_takes;
         takes.us > 0 ? agent.answer_after(waiting, takes) : done();
     }

@@ -99,11 +99,11 @@ void Agent::exchange() {
         const Peer& peer = peers_[o];
         const bool beat =
             world_.kernel.now >= peer.reported_at + world_.config.policy.heartbeat_period;
-        const bool news =
-            peer.told != own_ || peer.told_content != found_identities_ || peer.told_reach != reach;
+        const bool news = peer.reported != own_ || peer.reported_content != found_identities_ ||
+                          peer.reported_reach != reach;
         const bool due = news || beat || peer.reported_at == Instant{};
         // An agent that knows no cluster sends reports only for AskPeers.
-        if (peer.asked || (due && !lineage_.value.empty())) tell(o, false);
+        if (peer.asked || (due && !lineage_.value.empty())) send_report(o, false);
     }
 }
 
@@ -126,12 +126,12 @@ void Agent::write_report(PeerReport& report) {
     }
 }
 
-void Agent::tell(std::uint8_t peer, bool answered) {
+void Agent::send_report(std::uint8_t peer, bool answered) {
     Agent& other = *world_.agents[peer];
     if (!other.alive_ || !world_.network.linked(self_, peer)) return;
-    peers_[peer].told = own_;
-    peers_[peer].told_content = found_identities_;
-    peers_[peer].told_reach = reach_so_far();
+    peers_[peer].reported = own_;
+    peers_[peer].reported_content = found_identities_;
+    peers_[peer].reported_reach = reach_so_far();
     peers_[peer].reported_at = world_.kernel.now;
     Letter& letter = other.post_letter();
     write_report(letter.report);
@@ -165,11 +165,11 @@ void Agent::read_letter(std::uint32_t slot) {
     last_report_.founded = founded_cluster(state().facts, lineage_);
     if (of_other_clusters(last_report_, letter.report)) return;
     // A report is answered with what this agent knew before it.
-    if (!letter.answered) tell(letter.from, true);
-    hear(letter.from, letter.report);
+    if (!letter.answered) send_report(letter.from, true);
+    receive_report(letter.from, letter.report);
 }
 
-void Agent::hear(std::uint8_t from, const PeerReport& report) {
+void Agent::receive_report(std::uint8_t from, const PeerReport& report) {
     if (report.lineage == lineage_) remember(memory_[from], report.self);
     Peer& peer = peers_[from];
     const Instant now = world_.kernel.now;

@@ -61,7 +61,7 @@ void Cluster::settle_beats() {
         }
         if (one.answered && *one.answered < kernel_.turn) {
             for (Progress& progress : at(one.from).progress)
-                if (progress.id == disk(one.to).id) progress.heard = one.answered->at;
+                if (progress.id == disk(one.to).id) progress.last_contact = one.answered->at;
             continue;
         }
         beats_[left++] = one;

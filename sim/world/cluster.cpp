@@ -126,8 +126,8 @@ bool Cluster::found(std::uint8_t o) {
 
 // No WAL, state existing: the members in the first peer's answer must be those of the flag.
 bool Cluster::join(std::uint8_t o) {
-    const std::vector<std::uint8_t> told = ordinals_in(at(o).start.initial_cluster);
-    for (const std::uint8_t peer : told) {
+    const std::vector<std::uint8_t> configured = ordinals_in(at(o).start.initial_cluster);
+    for (const std::uint8_t peer : configured) {
         if (peer == o || !at(peer).up() || !network_.linked(o, peer) || !volumes_[peer].data)
             continue;
         const std::vector<View>& conf = at(peer).conf;
@@ -144,7 +144,7 @@ bool Cluster::join(std::uint8_t o) {
         std::sort(listed.begin(), listed.end());
         // isCompatibleWithCluster: etcd does not join a cluster that agreed on a newer release.
         const bool too_old = minor_of(at(o).version) < disk(peer).cluster_version;
-        if (listed != told || self.value == 0 || too_old) {
+        if (listed != configured || self.value == 0 || too_old) {
             end(o, ExitClass::not_admitted);
             return false;
         }

@@ -44,7 +44,7 @@ struct Progress {
     MemberId id;
     std::uint64_t match = 0;
     std::uint64_t next = 1;
-    Instant heard;
+    Instant last_contact;
 };
 
 enum class Role : std::uint8_t { follower, candidate, leader };

@@ -121,7 +121,8 @@ struct Journal {
     std::vector<Record> records;
     // The part of the folded state that outlives a life.
     SmallMap<Ordinal, PeerFact> peers = {};
-    Settings settings = {};  // these tell an absence of the agent from a silence of its peers
+    Settings settings =
+        {};  // these distinguish an absence of the agent from a silence of its peers
     std::optional<ClusterRecord> newest = {};
     State folded = {};     // the state before the first of `records`
     bool flipped = false;  // a bit is wrong: the next life sets the journal aside

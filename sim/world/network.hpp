@@ -16,10 +16,10 @@ class Network {
   public:
     static constexpr std::size_t size = limits::replicas_max;
 
-    bool hears(std::uint8_t from, std::uint8_t to) const {
+    bool delivers(std::uint8_t from, std::uint8_t to) const {
         return from == to || (!cut_[from][to] && !expired_[from] && !expired_[to]);
     }
-    bool linked(std::uint8_t a, std::uint8_t b) const { return hears(a, b) && hears(b, a); }
+    bool linked(std::uint8_t a, std::uint8_t b) const { return delivers(a, b) && delivers(b, a); }
 
     // Since when both directions work without a break.
     Instant linked_since(std::uint8_t a, std::uint8_t b) const {

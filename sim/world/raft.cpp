@@ -111,15 +111,15 @@ void Cluster::tick(std::uint8_t o) {
     }
     if (p.elapsed >= election_ticks) {  // check-quorum
         p.elapsed = 0;
-        std::size_t heard = 0;
+        std::size_t in_contact = 0;
         for (const Progress& progress : p.progress) {
             const View* view = find(p, progress.id);
             if (view == nullptr || view->learner) continue;
             if (view->id == disk(o).id ||
-                progress.heard + tick_period * election_ticks > kernel_.now)
-                ++heard;
+                progress.last_contact + tick_period * election_ticks > kernel_.now)
+                ++in_contact;
         }
-        if (heard < majority(voters(p))) return become_follower(o, disk(o).term, MemberId{});
+        if (in_contact < majority(voters(p))) return become_follower(o, disk(o).term, MemberId{});
     }
     agree_on_version(o);
     check_content(o);
@@ -138,7 +138,7 @@ void Cluster::send(std::uint8_t from, MemberId to, Message message) {
     message.to_id = to;
     message.cluster = disk(from).cluster;
     if (message.term == 0) message.term = disk(from).term;
-    if (!network_.hears(from, message.to)) return;
+    if (!network_.delivers(from, message.to)) return;
     if (message.entries.size() > Network::small && network_.swallows(from, message.to))
         return watcher_.suffered(Fault::blackhole);
     const Network::Weather& weather = network_.weather;
@@ -200,13 +200,13 @@ void Cluster::deliver(Message message, const Turn& when) {
 void Cluster::receive(Message& m) {
     wake(m.to);
     Process& p = at(m.to);
-    if (!p.up() || !network_.hears(m.from, m.to) || !volumes_[m.to].data) return;
+    if (!p.up() || !network_.delivers(m.from, m.to) || !volumes_[m.to].data) return;
     EtcdData& d = disk(m.to);
     if (d.cluster != m.cluster) return;
     // A removed member ends when a peer answers it with 410 Gone (rafthttp).
     if (std::find(p.removed.begin(), p.removed.end(), m.from_id) != p.removed.end()) {
         const bool same = at(m.from).up() && volumes_[m.from].data &&
-                          disk(m.from).id == m.from_id && network_.hears(m.to, m.from);
+                          disk(m.from).id == m.from_id && network_.delivers(m.to, m.from);
         if (same) end(m.from, ExitClass::removed);
         return;
     }
@@ -319,7 +319,7 @@ void Cluster::on_append_reply(const Message& m) {
     if (p.role != Role::leader) return;
     for (Progress& progress : p.progress) {
         if (progress.id != m.from_id) continue;
-        progress.heard = kernel_.now;
+        progress.last_contact = kernel_.now;
         if (m.reject) {
             // The leader does not ask again for acknowledged entries [MaybeDecrTo]. A follower that
             // lost some hangs, or panics at the next heartbeat.
@@ -371,7 +371,7 @@ void Cluster::on_heartbeat_reply(const Message& m) {
     if (p.role != Role::leader) return;
     for (Progress& progress : p.progress) {
         if (progress.id != m.from_id) continue;
-        progress.heard = kernel_.now;
+        progress.last_contact = kernel_.now;
         if (progress.match >= disk(m.to).last_index()) return;
         progress.next = std::max<std::uint64_t>(progress.match + 1, 1);
         if (progress.match == 0) progress.next = disk(m.to).last_index() + 1;

@@ -221,9 +221,10 @@ std::vector<AlarmRow> Model::alarms(std::uint8_t via) {
 
 }  // namespace
 
-Played play_model(const Scenario& scenario, Version version, std::uint64_t seed, const Told& told) {
+Played play_model(const Scenario& scenario, Version version, std::uint64_t seed,
+                  const OnProgress& on_progress) {
     Model model(version, seed);
-    return play(scenario, model, version, told);
+    return play(scenario, model, version, on_progress);
 }
 
 Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wanted) {

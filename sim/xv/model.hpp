@@ -13,7 +13,7 @@ namespace quorate::sim::xv {
 
 // Plays the scenario on the model. `seed` decides races.
 Played play_model(const Scenario& scenario, Version version, std::uint64_t seed,
-                  const Told& told = {});
+                  const OnProgress& on_progress = {});
 
 // The outcomes of the model for different orders of races, until one was `wanted` or all seeds were
 // tried.

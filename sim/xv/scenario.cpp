@@ -222,10 +222,11 @@ Contradicted first_contradicted(const Scenario& scenario, Version version, const
             }
             wanted += (wanted.empty() ? "\"" : " or \"") + expected.outcome + "\"";
         }
-        const bool told = std::any_of(step.expected.begin(), step.expected.end(),
-                                      [&](const Expected& e) { return e.on.cover(version); });
-        if (told && wanted.empty()) continue;
-        return {&step, outcome, told ? wanted : "nothing"};
+        const bool has_expectation =
+            std::any_of(step.expected.begin(), step.expected.end(),
+                        [&](const Expected& e) { return e.on.cover(version); });
+        if (has_expectation && wanted.empty()) continue;
+        return {&step, outcome, has_expectation ? wanted : "nothing"};
     }
     return {};
 }

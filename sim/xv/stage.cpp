@@ -9,7 +9,7 @@
 namespace quorate::sim::xv {
 namespace {
 
-constexpr MemberId nobody{17};
+constexpr MemberId unknown_member{17};
 constexpr std::uint8_t names = 9;
 constexpr Span look_again = milliseconds(50);
 constexpr Span patience = seconds(60);  // for what is sure to come, on a slow machine too
@@ -80,7 +80,7 @@ class Stage {
   private:
     using Words = std::vector<std::string>;
 
-    // "corrupt c or corrupt nobody"
+    // "corrupt c or corrupt no-member"
     static bool ends_so(const std::string& until, const std::string& outcome) {
         for (std::size_t begin = 0; begin <= until.size();) {
             const std::size_t end = std::min(until.find(" or ", begin), until.size());
@@ -122,7 +122,7 @@ class Stage {
         return n.value_or(0);
     }
     MemberId id_of(const Words& words, std::size_t at) {
-        if (at < words.size() && words[at] == "nobody") return nobody;
+        if (at < words.size() && words[at] == "no-member") return unknown_member;
         return ids_[member(words, at)];
     }
 
@@ -229,13 +229,13 @@ class Stage {
         return true;
     }
 
-    void launch(const Ordinals& who, bool founding) {
+    void launch(const Ordinals& targets, bool founding) {
         Start how{listed_, founding, flags_};
-        for (const std::uint8_t o : who)
+        for (const std::uint8_t o : targets)
             if (std::find(how.listed.begin(), how.listed.end(), o) == how.listed.end())
                 how.listed.push_back(o);
         std::sort(how.listed.begin(), how.listed.end());
-        for (const std::uint8_t o : who) {
+        for (const std::uint8_t o : targets) {
             side_.start(o, how);
             lives_[o] = Life::runs;
             answered_.erase(o);
@@ -278,7 +278,7 @@ class Stage {
     void note_term(std::uint8_t via) {
         if (!fault_.empty()) return;
         term_ = side_.status(via).term;
-        if (term_ == Term{}) fail(letter(via) + " tells no term");
+        if (term_ == Term{}) fail(letter(via) + " reports no term");
     }
 
     // Each new leader has a new term, and no member goes back to an older one.
@@ -293,7 +293,7 @@ class Stage {
                 return one.second == Life::runs && !side_.ended(one.first) &&
                        ids_[one.first] != status.leader;
             });
-            if (next == lives_.end()) return fail("nobody else can lead");
+            if (next == lives_.end()) return fail("no other member can lead");
             lead(next->first);
         }
     }
@@ -305,18 +305,19 @@ class Stage {
         });
     }
 
-    std::string start(const Ordinals& who, bool founding) {
+    std::string start(const Ordinals& targets, bool founding) {
         if (!fault_.empty()) return {};
-        launch(who, founding);
+        launch(targets, founding);
         std::string text;
         const Instant end = side_.now() + limit_;
-        for (const std::uint8_t o : who) {
+        for (const std::uint8_t o : targets) {
             std::string now = state(o);
             while ((now == "starting" || now == "up") && side_.now() < end) {
                 side_.pass(look_again);
                 now = state(o);
             }
-            text += (text.empty() ? "" : ", ") + (who.size() == 1 ? now : letter(o) + " " + now);
+            text +=
+                (text.empty() ? "" : ", ") + (targets.size() == 1 ? now : letter(o) + " " + now);
         }
         return text;
     }
@@ -411,11 +412,11 @@ class Stage {
         return status.serves ? "serves" : status.learner ? "learner" : "up";
     }
 
-    std::string states(const Ordinals& who) {
+    std::string states(const Ordinals& targets) {
         std::string text;
-        for (const std::uint8_t o : who)
+        for (const std::uint8_t o : targets)
             text += (text.empty() ? "" : ", ") +
-                    (who.size() == 1 ? state(o) : letter(o) + " " + state(o));
+                    (targets.size() == 1 ? state(o) : letter(o) + " " + state(o));
         return text;
     }
 
@@ -427,10 +428,10 @@ class Stage {
         return status.leader.value == 0 ? "none" : "?";
     }
 
-    std::string content(const Ordinals& who) {
+    std::string content(const Ordinals& targets) {
         std::map<std::uint8_t, std::int64_t> revisions;
         std::int64_t lowest = 0;
-        for (const std::uint8_t o : who)
+        for (const std::uint8_t o : targets)
             if (const auto now = side_.hash(o, Revision{0})) {
                 revisions[o] = now->revision.value;
                 lowest = revisions.size() == 1 ? now->revision.value
@@ -438,7 +439,7 @@ class Stage {
             }
         std::vector<std::pair<std::uint32_t, std::string>> groups;
         std::string no_answer;
-        for (const std::uint8_t o : who) {
+        for (const std::uint8_t o : targets) {
             const auto hash =
                 revisions.count(o) != 0 ? side_.hash(o, Revision{lowest}) : std::nullopt;
             if (!hash) {
@@ -463,11 +464,11 @@ class Stage {
     std::string alarms(std::uint8_t via, bool kinds) {
         std::vector<std::string> said;
         for (const AlarmRow& alarm : side_.alarms(via)) {
-            std::string who = alarm.id.value == 0 ? "nobody" : "?";
+            std::string accused = alarm.id.value == 0 ? "no-member" : "?";
             for (const auto& [o, id] : ids_)
-                if (id == alarm.id) who = letter(o);
+                if (id == alarm.id) accused = letter(o);
             const std::string kind = alarm.corrupt ? "corrupt" : "no-space";
-            said.push_back(kinds ? kind : kind + " " + who);
+            said.push_back(kinds ? kind : kind + " " + accused);
         }
         std::sort(said.begin(), said.end());
         said.erase(std::unique(said.begin(), said.end()), said.end());
@@ -503,7 +504,7 @@ class Stage {
 
 }  // namespace
 
-Played play(const Scenario& scenario, Side& side, Version version, const Told& told) {
+Played play(const Scenario& scenario, Side& side, Version version, const OnProgress& on_progress) {
     Played played;
     played.fault = scenario.fault;
     if (!played.fault.empty()) return played;
@@ -516,7 +517,7 @@ Played play(const Scenario& scenario, Side& side, Version version, const Told& t
             played.is_void = stage.is_void();
             return played;
         }
-        if (told) told(step.text() + (outcome.empty() ? "" : " -> " + outcome));
+        if (on_progress) on_progress(step.text() + (outcome.empty() ? "" : " -> " + outcome));
         if (step.observes()) played.trace.push_back(std::move(outcome));
     }
     return played;

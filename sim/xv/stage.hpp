@@ -16,9 +16,10 @@ struct Played {
 };
 
 // Called with each step and its outcome.
-using Told = std::function<void(const std::string& line)>;
+using OnProgress = std::function<void(const std::string& line)>;
 
-Played play(const Scenario& scenario, Side& side, Version version, const Told& told = {});
+Played play(const Scenario& scenario, Side& side, Version version,
+            const OnProgress& on_progress = {});
 
 // Fixed words for the answers of etcd and for the reasons why a member ended.
 std::string token_of(const Reply& reply);

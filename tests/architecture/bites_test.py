@@ -117,7 +117,7 @@ class Blind(unittest.TestCase):
             self.assertIn("by an oracle", self.said("{ " + line + " }"), line)
 
     def test_what_an_adapter_has_is_allowed(self):
-        for line in ("world_.oracles.issued(self_, command);", "if (x) world_.oracles.told(1, o);",
+        for line in ("world_.oracles.issued(self_, command);", "if (x) world_.oracles.observed(1, o);",
                      "const auto s = world_.cluster.status(o);",
                      "// world_.steady() is for the oracles"):
             self.assertEqual("", self.said("{ " + line + " }"), line)
@@ -135,8 +135,8 @@ class Symbols(Folder):
         subprocess.run(["ar", "rc", library, made], check=True)
         return str(library)
 
-    def said(self, body, who="core"):
-        return " ".join(symbols.problems("nm", who, [self.library(body)]))
+    def said(self, body, layer="core"):
+        return " ".join(symbols.problems("nm", layer, [self.library(body)]))
 
     def test_what_reaches_outside_is_found(self):
         outside = [

@@ -21,10 +21,10 @@ PORTS = {
     "config": "its settings",
     "no_set": "whether the store has a StatefulSet",
     "names": "whether DNS answers when it asks",
-    "network": "who is reached: asked before anything is told",
+    "network": "which replicas are reachable: checked before anything is posted",
     "store": "the host's API, past its caches",
     "volumes": "its own disk",
-    "watch_lag": "how late a watch tells",
+    "watch_lag": "how late a watch delivers",
 }
 # One member's client port, its own process, and what volume and host refuse to it. Which member really leads, serves
 # or is followed is not in the list.
@@ -70,7 +70,7 @@ def problems_in(path, text):
         where = f"{path}:{source.line_of(bare, match.start())}: {match.group()}"
         if part == "oracles":
             if not bare[: match.start()].rstrip().endswith(STATEMENT):
-                yield f"{where}: an adapter is told nothing by an oracle"
+                yield f"{where}: an adapter may read nothing from an oracle"
         elif not may_name(part, member):
             yield f"{where}: an adapter could not know this"
 

@@ -180,7 +180,7 @@ std::string case_name(const testing::TestParamInfo<std::string>& release) {
 
 INSTANTIATE_TEST_SUITE_P(Releases, JournalsOf, testing::ValuesIn(releases()), case_name);
 
-TEST(Journals, ThereAreSomeAndTheyTellOfEveryKindOfChange) {
+TEST(Journals, ThereAreSomeAndTheyCoverEveryKindOfChange) {
     ASSERT_FALSE(releases().empty());
     std::set<RuleId> taken;
     for (const fs::path& file : journals_in(golden() / releases().back())) {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Include arrows: who may see whom, which folder alone sees a library, and where a clock is read.
+"""Include arrows: which folder may include which, which folder alone sees a library, and where a clock is read.
 
 usage: includes.py ROOT
 """

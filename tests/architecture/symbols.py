@@ -69,25 +69,25 @@ def undefined(nm, library):
             yield member, line.strip()[2:].strip()
 
 
-def problem_with(who, member, symbol):
+def problem_with(layer, member, symbol):
     symbol = symbol.split("@")[0]
     if OURS.match(symbol):
         return None
     if PRINTING.match(symbol) and "check.cpp" not in member:
         return f"{member}: {symbol}: only core/base/check.cpp prints"
-    if who == "sim" and "enumerate.cpp" in member and BESIDE_EACH_OTHER.fullmatch(symbol):
+    if layer == "sim" and "enumerate.cpp" in member and BESIDE_EACH_OTHER.fullmatch(symbol):
         return None
-    if not any(re.fullmatch(allowed, symbol) for allowed in LISTS[who]):
-        return f"{member}: {symbol}: {NAMES[who]} may not need this"
+    if not any(re.fullmatch(allowed, symbol) for allowed in LISTS[layer]):
+        return f"{member}: {symbol}: {NAMES[layer]} may not need this"
     return None
 
 
-def problems(nm, who, libraries):
+def problems(nm, layer, libraries):
     seen = 0
     for library in libraries:
         for member, symbol in undefined(nm, library):
             seen += 1
-            found = problem_with(who, member, symbol)
+            found = problem_with(layer, member, symbol)
             if found:
                 yield f"{library}: {found}"
     if seen == 0:

@@ -107,7 +107,7 @@ struct Phase {
     std::size_t until;
 };
 
-nlohmann::json told(const std::vector<Load>& seconds, const Phase& phase) {
+nlohmann::json phase_json(const std::vector<Load>& seconds, const Phase& phase) {
     Load sum;
     Load most;
     for (std::size_t second = phase.from; second < phase.until; ++second) {
@@ -167,7 +167,7 @@ int measure(std::uint64_t clusters, std::uint64_t first_seed) {
                            {"open_watches", clusters * replicas},
                            {"failed", failed}};
     for (const Phase& phase : phases)
-        json[phase.name] = told(seconds, phase);
+        json[phase.name] = phase_json(seconds, phase);
     std::puts(json.dump(2).c_str());
     return failed == 0 ? 0 : 1;
 }

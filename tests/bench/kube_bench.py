@@ -5,7 +5,7 @@
     tools/e2e-kube run tests/bench/kube_bench.py [--repeat 5] [--replicas 1,3] [--idle-s 180] [--only ready,repair,idle]
 
 Ratios are medians of alternating runs on this machine; they are targets to look at, never gates. One
-etcd alone waits a random time of up to a second before it elects itself, so that few runs tell nothing
+etcd alone waits a random time of up to a second before it elects itself, so that few runs prove nothing
 about one replica: --repeat 9 there. Both sides are the same image, on the same nodes, with mutual TLS.
 Namespaces made here are deleted here.
 """
@@ -58,7 +58,7 @@ def kubectl(*words, check=True):
 
 
 class Process:
-    """The first process of a pod's container: its start and its network, before any status tells them."""
+    """The first process of a pod's container: its start and its network, before any status shows them."""
 
     def __init__(self, pid):
         self.pid = pid
@@ -210,7 +210,7 @@ class Bare(Release):
         return all_ready_at(self.uids("q-etcd"), "etcd", "/readyz", self.older)
 
     def ctl(self, *words):
-        """All that etcdctl says; it complains, and tells of health, on the other stream."""
+        """All that etcdctl says; it complains, and reports health, on the other stream."""
         if self.pki is None:
             self.pki = tempfile.mkdtemp(prefix="quorate-bench-")
             secret = json.loads(kubectl("--namespace", self.space, "get", "secret", "q-certs", "--output", "json"))
@@ -225,7 +225,7 @@ class Bare(Release):
             env={**os.environ, "ETCDCTL_API": "3"}).stdout
 
     def repaired_in(self, ordinal=2):
-        """remove, add --learner, start, promote: what a person who knows types, without pauses. The new
+        """remove, add --learner, start, promote: what an experienced operator types, without pauses. The new
         member runs in a pod of its own, since a StatefulSet's would start as what it was."""
         name = f"q-etcd-{ordinal}"
         template = json.loads(kubectl("--namespace", self.space, "get", "pod", name, "--output", "json"))

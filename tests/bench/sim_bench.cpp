@@ -216,7 +216,7 @@ void checkpointed_lives(benchmark::State& loop) {
 BENCHMARK(checkpointed_lives)->Arg(3'600)->Arg(60)->Arg(10)->Unit(benchmark::kMillisecond);
 
 // A core that never adds a member.
-Step adds_nobody(State state, const Event& event) {
+Step adds_no_member(State state, const Event& event) {
     Step result = step(std::move(state), event);
     std::erase_if(result.decision.commands, [](const Command& command) {
         return std::holds_alternative<AddLearner>(command.body);
@@ -234,7 +234,7 @@ void reducing(benchmark::State& loop) {
             RunOptions options;
             options.seed = seed;
             options.until = seconds(loop.range(0));
-            ShrinkOptions how{.lives_max = 300, .core = &adds_nobody};
+            ShrinkOptions how{.lives_max = 300, .core = &adds_no_member};
             how.checkpoints.every = seconds(std::max<std::int64_t>(loop.range(1), 1));
             if (loop.range(1) == 0) how.checkpoints.most = 0;
             const auto shrunk = shrink(draw_tape(options), how);

@@ -30,7 +30,7 @@ DEADLINE_S = 60
 
 
 def free_base(count=100):
-    """A range of ports that nobody listens on."""
+    """A range of unused ports."""
     for base in range(31000, 60000, count):
         sockets = []
         try:
@@ -131,7 +131,7 @@ class Bare:
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True)
 
     def replace(self, k=1):
-        """remove, add --learner, start, promote: what a person who knows types, without pauses."""
+        """remove, add --learner, start, promote: what an experienced operator types, without pauses."""
         listed = self.ctl("member", "list").stdout
         member = re.search(rf"^(\w+), \w+, m{k},", listed, re.M).group(1)
         self.processes[k].kill()

@@ -190,9 +190,9 @@ class OtherStore(unittest.TestCase):
         for old in ({"StatefulSet %s-etcd": {"kind": "StatefulSet"}},
                     {"PersistentVolumeClaim data-%s-etcd-0": {"kind": "PersistentVolumeClaim"}}):
             for objects in (old, old | self.record("gathering")):
-                told = self.why_not(objects, ON)
-                self.assertIn("would begin empty", told)
-                self.assertIn("migrateFromDeployedEtcd: true", told)
+                emitted = self.why_not(objects, ON)
+                self.assertIn("would begin empty", emitted)
+                self.assertIn("migrateFromDeployedEtcd: true", emitted)
             self.assertEqual(self.why_not(old, ON, MIGRATE), "")
             self.assertEqual(self.why_not(old, ON, "quorate.deployedEtcd.abandoned=true"), "")
             self.assertEqual(self.why_not(old | self.record("formed"), ON), "", "it was migrated")
@@ -228,7 +228,7 @@ class Notes(unittest.TestCase):
                 f"controlPlane.statefulSet.highAvailability.replicas={replicas}")
             self.assertEqual(warned, replicas > 0 and replicas % 2 == 0, replicas)
 
-    def test_the_way_in_is_told(self):
+    def test_the_way_in_is_printed(self):
         notes = self.notes("controlPlane.statefulSet.highAvailability.replicas=3")
         for part in ("https://q.default.svc:2379", "Secret q-etcd-certs", "exec q-0 -- etcdctl put", 'q-client: \\"true\\"'):
             self.assertIn(part, notes)
@@ -289,12 +289,12 @@ class Laws(unittest.TestCase):
             self.assertIn(f"unhealthyPodEvictionPolicy: {policy}\n", text)
 
     def test_alerts_and_dashboard_ask_for_metrics_that_there_are(self):
-        told = {name for file in (ROOT / "adapters/metrics").glob("*.cpp")
+        emitted = {name for file in (ROOT / "adapters/metrics").glob("*.cpp")
                 for name in re.findall(r'"(quorate_\w+)"', file.read_text())}
         asked = set()
         for file in ("templates/monitoring/rules.yaml", "dashboards/quorate.json"):
             asked |= set(re.findall(r"\bquorate_\w+", (CHART / file).read_text()))
-        self.assertEqual(asked - told, set())
+        self.assertEqual(asked - emitted, set())
 
     def test_certificates_of_a_deployed_etcd_are_made_and_kept(self):
         text = rendered(DEPLOY)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The container image that tools/image makes: the same bytes twice, nobody is root in it, and its
+"""The container image that tools/image makes: the same bytes twice, nothing runs as root in it, and its
 programs run with nothing but what it holds.
 
 usage: image_test.py ROOT QUORATE
@@ -91,7 +91,7 @@ class Image(unittest.TestCase):
         self.assertEqual(docker["Layers"], [self.blob(layer) for layer in manifest["layers"]])
         self.assertEqual(docker["RepoTags"], [self.said.split()[0]])
 
-    def test_nobody_is_root_and_nothing_makes_one(self):
+    def test_nothing_runs_as_root_or_can_become_root(self):
         config = self.json(self.blob(self.manifest()["config"]))["config"]
         self.assertEqual(config["User"], "65532:65532")
         for files in self.layers():
@@ -164,7 +164,7 @@ class Image(unittest.TestCase):
             files.extractall(tree)
         enter = ["chroot", tree] if os.geteuid() == 0 else ["unshare", "--map-root-user", "chroot", tree]
         if subprocess.run([*enter, "/usr/bin/etcd", "--version"], capture_output=True).returncode != 0:
-            self.skipTest("nobody may change the root directory here")
+            self.skipTest("chroot is not permitted here")
         version = subprocess.run([*enter, "/usr/bin/quorate", "version"], capture_output=True, text=True)
         self.assertEqual(version.returncode, 0, version.stderr)
         self.assertIn(self.json(self.blob(self.manifest()["config"]))["config"]["Labels"]

@@ -164,7 +164,7 @@ TEST_F(LongBackup, MissesNoChangeWhereverItsWritersAreKilled) {
     });
     EXPECT_EQ(content_of(db), now) << text_of(dir / "follow.log");
     const std::string log = text_of(dir / "follow.log");
-    EXPECT_NE(log.find("goes on from"), std::string::npos) << log;
+    EXPECT_NE(log.find("continues from"), std::string::npos) << log;
     EXPECT_EQ(log.find("begins with a new snapshot"), std::string::npos) << log;
 }
 

@@ -34,7 +34,7 @@ struct Clock : Lifecycle {
         return words;
     }
 
-    void await_told(const std::string& jump) {
+    void await_output(const std::string& jump) {
         cluster().await("word of " + jump, [&] {
             for (const std::uint32_t replica : {0U, 1U, 2U}) {
                 const fs::path log = cluster().layout().log(Ordinal{replica}) / "agent.log";
@@ -58,10 +58,10 @@ TEST_F(Clock, AJumpIsReportedAndChangesNothing) {
     const std::vector<pid_t> agents = {cluster().agent_pid(0), cluster().agent_pid(1),
                                        cluster().agent_pid(2)};
     shift(24h);
-    await_told("86");
+    await_output("86");
     EXPECT_TRUE(writer().goes_on());
     shift(-1h);
-    await_told("-");
+    await_output("-");
     EXPECT_TRUE(writer().goes_on());
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_ids(3), ids);

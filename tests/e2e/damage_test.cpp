@@ -187,8 +187,8 @@ TEST_F(Damage, ACorruptAlarmEndsWithTheBadMemberReplacedAndTheAlarmDisarmed) {
     for (const int ordinal : {0, 1, 2})
         EXPECT_FALSE(cluster().client(ordinal)->status(seconds(5)).alarm_corrupt);
     if (old) {
-        const Ran told = cluster().command({"explain", "--last", "300"});
-        EXPECT_NE(told.out.find("(K03 "), std::string::npos) << told.out;
+        const Ran printed = cluster().command({"explain", "--last", "300"});
+        EXPECT_NE(printed.out.find("(K03 "), std::string::npos) << printed.out;
     }
 }
 

@@ -71,7 +71,7 @@ TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
 TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
     const auto ids = form(patient()).member_ids(3);
     const int leader = cluster().leader();
-    const auto told_to_lead = [&] {
+    const auto leader_transfers = [&] {
         std::size_t times = 0;
         for (const std::uint32_t replica : {0U, 1U, 2U}) {
             const std::string log = text_of(cluster().layout().etcd_log(Ordinal{replica}));
@@ -81,12 +81,12 @@ TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
         }
         return times;
     };
-    const std::size_t before = told_to_lead();
+    const std::size_t before = leader_transfers();
     const pid_t agent = cluster().agent_pid(leader);
     cluster().signal_agent(leader, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
     cluster().await("another leader", [&] { return cluster().leader() != leader; });
-    EXPECT_GT(told_to_lead(), before);
+    EXPECT_GT(leader_transfers(), before);
     expect_same_members(ids);
 }
 
@@ -98,7 +98,7 @@ TEST_F(Death, AnAgentThatCannotLearnWhatIsDesiredStopsAsForARestart) {
     const auto desired = cluster().layout().desired();
     const std::string before = text_of(desired);
     const pid_t agent = cluster().agent_pid(1);
-    std::ofstream(desired) << "nobody knows\n";
+    std::ofstream(desired) << "not a number\n";
     cluster().signal_agent(1, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
     const std::string log = text_of(cluster().layout().log(Ordinal{1}) / "agent.log");

@@ -91,7 +91,7 @@ TEST_F(Discontinuity, AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory) {
     cluster().await("a memory of what came after",
                     [&] { return cluster().remembered(1) > copied; });
     EXPECT_LE(cluster().record().replicas.find(Ordinal{1})->high_water.index, copied)
-        << "the record tells nothing of it";
+        << "the record shows nothing of it";
     cluster().while_dead({1}, [&] { put_back(copy, 1); });
     cluster().await_replaced(1, id);
     cluster().await_steady(3);

@@ -137,10 +137,10 @@ TEST_F(Journals, AnIdleClusterWritesAFewRecordsAMinute) {
     // a high-water mark, with their answers. If every probe was recorded there would be 36. A slow
     // machine counts for longer, and the first and the last minute are not complete.
     for (const int ordinal : {0, 1, 2}) {
-        const std::uint64_t told = records(ordinal) - before[static_cast<std::size_t>(ordinal)];
+        const std::uint64_t appended = records(ordinal) - before[static_cast<std::size_t>(ordinal)];
         const auto minutes =
             2 + (std::chrono::steady_clock::now() - begin) / std::chrono::seconds(6);
-        EXPECT_LE(told, 13U * static_cast<std::uint64_t>(minutes)) << ordinal;
+        EXPECT_LE(appended, 13U * static_cast<std::uint64_t>(minutes)) << ordinal;
     }
 }
 

@@ -10,7 +10,7 @@ namespace fs = std::filesystem;
 namespace {
 
 struct Peers : Lifecycle {
-    void await_agent_0_hears_replica_1() {
+    void await_report_of_replica_1_at_agent_0() {
         const LogIndex now = cluster().client(1)->status(seconds(10)).index;
         cluster().await("a memory of what is written now",
                         [&] { return cluster().remembered(1) > now; });
@@ -28,7 +28,7 @@ struct Peers : Lifecycle {
 TEST_F(Peers, ByTcpTheyRememberEachOtherThroughADeathAndAWipedVolume) {
     form({.replicas = 3, .policy = "parallel", .set = {"peers_over=tcp"}});
     EXPECT_FALSE(fs::exists(cluster().layout().peer_socket(Ordinal{0})));
-    await_agent_0_hears_replica_1();
+    await_report_of_replica_1_at_agent_0();
 
     const std::string id = cluster().member_id(1);
     const pid_t agent = cluster().agent_pid(1);
@@ -39,12 +39,12 @@ TEST_F(Peers, ByTcpTheyRememberEachOtherThroughADeathAndAWipedVolume) {
     });
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_id(1), id) << "it lost nothing";
-    await_agent_0_hears_replica_1();
+    await_report_of_replica_1_at_agent_0();
 
     cluster().while_dead({1}, [&] { fs::remove_all(cluster().volume(1)); });
     cluster().await_replaced(1, id);
     cluster().await_steady(3);
-    await_agent_0_hears_replica_1();
+    await_report_of_replica_1_at_agent_0();
     EXPECT_TRUE(writer().goes_on());
     EXPECT_FALSE(anybody_was_refused());
 }

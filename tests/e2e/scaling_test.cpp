@@ -134,8 +134,8 @@ TEST_F(Scaling, WhatCannotBeReadChangesNothingAndIsReportedUntilItIsMended) {
     const auto ids = form().member_ids(3);
     const std::filesystem::path file = cluster().layout().desired();
     std::ofstream(file) << R"({"replicas": "many"})";
-    const Ran told = cluster().command({"status"});
-    EXPECT_NE(told.err.find(file.string()), std::string::npos) << told.err;
+    const Ran printed = cluster().command({"status"});
+    EXPECT_NE(printed.err.find(file.string()), std::string::npos) << printed.err;
     const Ran refused = cluster().command({"scale", "1"});
     EXPECT_EQ(refused.status, 1);
     EXPECT_NE(refused.err.find("field replicas"), std::string::npos) << refused.err;

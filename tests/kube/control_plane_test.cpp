@@ -143,9 +143,9 @@ TEST_F(VirtualCluster, SeesOfThePodWhatIsMeantForIt) {
     EXPECT_EQ(files, (std::set<fs::path>{"ca.crt", "client.crt", "client.key", "socket"}));
     cluster().must_kubectl(
         {"wait", "--for=condition=quorate/ControlPlane", "pod/q-0", "--timeout=180s"});
-    const Json told = cluster().status(0).at("self").at("control_plane");
-    EXPECT_EQ(told.at("running"), true) << told;
-    EXPECT_EQ(told.at("pid").is_number(), true) << told;
+    const Json reported = cluster().status(0).at("self").at("control_plane");
+    EXPECT_EQ(reported.at("running"), true) << reported;
+    EXPECT_EQ(reported.at("pid").is_number(), true) << reported;
 }
 
 TEST_F(VirtualCluster, LosesNothingWhileAPodIsDeletedAndWhileAnApiServerIsKilled) {

@@ -35,8 +35,8 @@ TEST_F(Damage, ADeletedClaimIsFilledAgainAlsoThatOfReplicaZero) {
     // The events of the StatefulSet show each step.
     const std::set<std::string> steps{"RemovingMember", "AddingLearner", "PromotingLearner"};
     cluster().await("events of each step", [&] {
-        const auto told = events_of("StatefulSet", "q");
-        return std::includes(told.begin(), told.end(), steps.begin(), steps.end());
+        const auto reported = events_of("StatefulSet", "q");
+        return std::includes(reported.begin(), reported.end(), steps.begin(), steps.end());
     });
     cluster().await("an event of the start",
                     [&] { return events_of("Pod", "q-2").count("StartingEtcd") == 1; });

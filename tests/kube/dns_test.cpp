@@ -80,10 +80,10 @@ TEST_F(Dns, ThatAnswersNothingCostsNoMemberItsPlace) {
     expect_writes_for(40s);
     EXPECT_EQ(cluster().member_ids(3), ids) << "no member was removed";
     EXPECT_EQ(cluster().status(0)["view"]["members"][1]["resolves"], false);
-    cluster().await("the next step of who finds no quorum", [&] {
+    cluster().await("the next step of a replica that finds no quorum", [&] {
         const Json parked = cluster().status(1)["view"]["parked"];
         return parked.is_object() && parked["next_step"].get<std::string>().starts_with(
-                                         "mend DNS first: replica 1 cannot look up q-0, q-2");
+                                         "fix DNS first: replica 1 cannot look up q-0, q-2");
     });
     lab({"dns-resume"});
     expect_all_as_before(ids);
@@ -130,7 +130,8 @@ TEST_F(Dns, ThatGivesTheOldAddressCostsNoMemberItsPlace) {
     lab({"dns-cut"});
     restart(1);
     ASSERT_NE(cluster().pod_address(1), old);
-    ASSERT_EQ(address_of(host_of(1) + ".svc.cluster.local"), old) << "DNS tells what was so";
+    ASSERT_EQ(address_of(host_of(1) + ".svc.cluster.local"), old)
+        << "DNS answers with the old address";
     cluster().await("the replica at its new address", [&] { return cluster().pod_is_ready(1); });
     expect_writes_for(40s);
     EXPECT_TRUE(cluster().pod_is_ready(1));

@@ -49,7 +49,7 @@ TEST_F(Forming, TheQuotaOfASmallVolumeLeavesRoomOnIt) {
               std::string::npos);
     EXPECT_NE(lab({"node-run", cluster().node_of(0), "ps", "-eo", "args"}).find(flag),
               std::string::npos)
-        << "etcd was told, too";
+        << "etcd got the setting, too";
 }
 
 // The name identifies the cluster: there is only one set of objects, claims and record for it.

@@ -19,8 +19,8 @@ TEST_F(Journals, EveryOneReplaysElsewhere) {
     cluster().end();
     EXPECT_EQ(cluster().unreplayable(), "");
     for (const int i : {0, 1, 2}) {
-        const std::string told = cluster().told_by_journal(i);
-        EXPECT_NE(told.find("events agree"), std::string::npos) << told;
+        const std::string printed = cluster().replay_output(i);
+        EXPECT_NE(printed.find("events agree"), std::string::npos) << printed;
     }
     cluster().install();
     cluster().await_steady(3);

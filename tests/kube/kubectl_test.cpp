@@ -33,14 +33,14 @@ struct Kubectl : Lifecycle {
         return Json::parse(quorate({"status", "q", "--output", "json"}).out, nullptr, false);
     }
     // Waits until all replicas answer and the cluster is as desired.
-    void await_told_steady() {
+    void await_status_steady() {
         cluster().await("kubectl quorate status to say steady", [&] {
             const Json now = status();
             return now.is_object() && now["status"]["phase"] == "steady";
         });
     }
     // Waits until the output contains `part`; `said` gets the whole output.
-    void await_told(const Words& words, const std::string& part, std::string& said) {
+    void await_output(const Words& words, const std::string& part, std::string& said) {
         cluster().await(part, [&] {
             said = quorate(words).out;
             return said.find(part) != std::string::npos;
@@ -68,18 +68,18 @@ bool has(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
 }
 
-TEST_F(Kubectl, StatusExplainAndMembersTellOfALiveCluster) {
+TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     form();
-    await_told_steady();
+    await_status_steady();
     // On a slow machine an answer may be missing, so each output is awaited.
     std::string table;
-    await_told({"status"}, "q is steady: 3 of 3 ready, epoch 1", table);
+    await_output({"status"}, "q is steady: 3 of 3 ready, epoch 1", table);
     EXPECT_TRUE(has(table, "NAME  READY  ROLE")) << table;
     const Json picture = status();
     for (int i = 0; i < 3; ++i)
         EXPECT_EQ(picture["status"]["members"].at(static_cast<std::size_t>(i))["member_id"],
                   cluster().member_id(i));
-    await_told({"status", "sts/q", "--output", "yaml"}, "phase: \"steady\"", table);
+    await_output({"status", "sts/q", "--output", "yaml"}, "phase: \"steady\"", table);
     EXPECT_TRUE(has(must_quorate({"status", "q", "--output", "wide"}), "RESTARTS"));
 
     const std::string members = must_quorate({"members"});
@@ -87,10 +87,10 @@ TEST_F(Kubectl, StatusExplainAndMembersTellOfALiveCluster) {
         EXPECT_TRUE(has(members, cluster().member_id(i))) << members;
     EXPECT_FALSE(has(members, "does not")) << members;
 
-    std::string told;
-    await_told({"explain", "--last", "50"}, "q is steady", told);
+    std::string printed;
+    await_output({"explain", "--last", "50"}, "q is steady", printed);
     for (const char* replica : {"replica 0 event", "replica 1 event", "replica 2 event"})
-        EXPECT_TRUE(has(told, replica)) << told;
+        EXPECT_TRUE(has(printed, replica)) << printed;
 
     // Only the last two lines of the log.
     const std::string log = must_quorate({"log", "--replica", "2", "--last", "2"});
@@ -123,9 +123,9 @@ TEST_F(Kubectl, AMissingRightToExecIsNamed) {
     const Ran nothing = quorate({"status", "q", "--as", "mallory"});
     EXPECT_EQ(nothing.status, refused) << nothing.err;
     EXPECT_TRUE(has(nothing.err, "cannot list resource \"statefulsets\"")) << nothing.err;
-    const Ran nobody = quorate({"status", "other"});
-    EXPECT_EQ(nobody.status, usage) << nobody.err;
-    EXPECT_TRUE(has(nobody.err, "there are: q")) << nobody.err;
+    const Ran not_found = quorate({"status", "other"});
+    EXPECT_EQ(not_found.status, usage) << not_found.err;
+    EXPECT_TRUE(has(not_found.err, "there are: q")) << not_found.err;
 }
 
 TEST_F(Kubectl, APodThatIsMissingIsNamedAndTheOthersAnswer) {
@@ -181,7 +181,7 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     cluster().await_steady(3);
     EXPECT_EQ(cluster().record().epoch, Epoch{2});
     EXPECT_TRUE(has(etcdctl(2, {"get", "kept"}), "by the survivor"));
-    await_told_steady();
+    await_status_steady();
 }
 
 // Replica 0 is one of the lost replicas.
@@ -238,7 +238,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
         const std::string done =
             must_quorate({"policy", word, "q", "--apply", word_after(plan, "--apply"), "--save",
                           directory.path()});
-        EXPECT_TRUE(has(done, "all 3 pods are the same and ran on")) << done;
+        EXPECT_TRUE(has(done, "all 3 pods are the same and kept running")) << done;
         const Json after = statefulset();
         EXPECT_NE(after["metadata"]["uid"], before["metadata"]["uid"]);
         Json spec = before["spec"];

@@ -32,7 +32,7 @@ kube_e2e = executable('kube_e2e',
 cases_in_short_runs = [
   'Backup.*',
   'Damage.ADeletedClaim*',
-  'Kubectl.StatusExplainAndMembersTellOfALiveCluster',
+  'Kubectl.StatusExplainAndMembersDescribeALiveCluster',
   'Kubectl.ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn',
 ]
 kube_cases = ':'.join(cases_in_short_runs)

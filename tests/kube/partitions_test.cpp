@@ -17,7 +17,7 @@ struct Partitions : Lifecycle {
 };
 
 // The two connected replicas remove its member, whatever it writes to the record meanwhile.
-TEST_F(Partitions, AReplicaThatOnlyTheApiHearsIsReplaced) {
+TEST_F(Partitions, AReplicaThatReachesOnlyTheApiIsReplaced) {
     form({.set = {"quorate.settings.unresponsive_after=15s"}});
     const int leader = cluster().leader(3);
     const std::string id = cluster().member_id(leader);
@@ -33,7 +33,7 @@ TEST_F(Partitions, AReplicaThatOnlyTheApiHearsIsReplaced) {
 }
 
 // Each may seem to be the last one, but none may go on alone.
-TEST_F(Partitions, ReplicasThatOnlyTheApiHearsWaitForEachOther) {
+TEST_F(Partitions, ReplicasThatReachOnlyTheApiWaitForEachOther) {
     form({.set = {"quorate.settings.unresponsive_after=15s",
                   "quorate.settings.quorum_lost_after=10s"}});
     const Words ids = cluster().member_ids(3);

@@ -9,7 +9,7 @@ namespace {
 
 struct Restarts : Lifecycle {
     // How often a leader that was asked to end has moved leadership to another member.
-    std::size_t told_to_lead() {
+    std::size_t leader_transfers() {
         std::size_t times = 0;
         for (const int i : {0, 1, 2}) {
             const std::string log = text_of(cluster().volume(i) / "log/etcd.log");
@@ -32,7 +32,7 @@ TEST_F(Restarts, ADeletedPodComesBackUnderItsIdentity) {
     const Words ids = cluster().member_ids(3);
     const int leader = cluster().leader(3);
     for (const int ordinal : {leader, (leader + 1) % 3, (leader + 2) % 3}) {
-        const std::size_t before = told_to_lead();
+        const std::size_t before = leader_transfers();
         const bool leads = cluster().leader(3) == ordinal;
         const std::string uid = cluster().pod_uid(ordinal);
         cluster().delete_pod(ordinal);
@@ -40,7 +40,7 @@ TEST_F(Restarts, ADeletedPodComesBackUnderItsIdentity) {
         cluster().await_steady(3);
         expect_writes_go_on();
         if (leads) {
-            EXPECT_GT(told_to_lead(), before) << "no election is waited for";
+            EXPECT_GT(leader_transfers(), before) << "no election is waited for";
         }
     }
     EXPECT_EQ(cluster().member_ids(3), ids);

@@ -72,23 +72,24 @@ TEST_F(Security, NoSecretIsInLogsStatusRecordEventsOrJournal) {
         // The part after the header, which is the same in all tokens.
         secrets.push_back(token.substr(token.find('.') + 1, 60));
     }
-    std::vector<std::pair<std::string, std::string>> told;
-    told.emplace_back("the objects", cluster().must_kubectl({"get", "configmaps,leases,events,pods",
-                                                             "--output", "json"}));
+    std::vector<std::pair<std::string, std::string>> outputs;
+    outputs.emplace_back(
+        "the objects",
+        cluster().must_kubectl({"get", "configmaps,leases,events,pods", "--output", "json"}));
     for (const int i : {0, 1, 2}) {
         const std::string name = "q-" + std::to_string(i);
         const std::string pages = "http://" + cluster().pod_address(i) + ":2381/";
-        told.emplace_back("the log of " + name, cluster().logs(i));
-        told.emplace_back("etcd's log of " + name,
-                          text_of(cluster().volume(i) / "log" / "etcd.log"));
+        outputs.emplace_back("the log of " + name, cluster().logs(i));
+        outputs.emplace_back("etcd's log of " + name,
+                             text_of(cluster().volume(i) / "log" / "etcd.log"));
         for (const char* page_name : {"status", "metrics", "readyz"})
-            told.emplace_back(page_name + (" of " + name), page(pages + page_name));
-        std::string journal = cluster().told_by_journal(i);
+            outputs.emplace_back(page_name + (" of " + name), page(pages + page_name));
+        std::string journal = cluster().replay_output(i);
         for (const auto& entry : fs::recursive_directory_iterator(cluster().volume(i) / "journal"))
             if (entry.is_regular_file()) journal += text_of(entry.path());
-        told.emplace_back("the journal of " + name, journal);
+        outputs.emplace_back("the journal of " + name, journal);
     }
-    for (const auto& [what, text] : told) {
+    for (const auto& [what, text] : outputs) {
         EXPECT_FALSE(text.empty()) << what;
         for (const std::string& secret : secrets)
             EXPECT_EQ(text.find(secret), std::string::npos) << what;

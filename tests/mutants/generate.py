@@ -113,7 +113,7 @@ def check(mutants):
             raise Wrong(f"{mutant.where}: wants a mistake in words, and an edit")
         canary = mutant.words.get("canary", "").split()
         if canary and (len(canary) != 2 or canary[0] not in names):
-            raise Wrong(f"{mutant.where}: canary wants another mutant, and the id that hears it")
+            raise Wrong(f"{mutant.where}: canary wants another mutant, and the id that detects it")
         ways = [bool(mutant.killed), bool(canary), "equivalent" in mutant.words]
         if ways.count(True) != 1:
             raise Wrong(f"{mutant.where}: killed by what, by which canary, or why equivalent?")
@@ -152,8 +152,8 @@ def quoted(text):
 
 def row(mutant):
     lists = ("{" + ", ".join(map(quoted, one)) + "}" for one in (mutant.killed, mutant.scenarios, mutant.boundaries))
-    canary, heard = (mutant.words.get("canary", "").split() + ["", ""])[:2]
-    words = (mutant.name, mutant.words["mistake"], mutant.words.get("equivalent", ""), canary, heard)
+    canary, detector = (mutant.words.get("canary", "").split() + ["", ""])[:2]
+    words = (mutant.name, mutant.words["mistake"], mutant.words.get("equivalent", ""), canary, detector)
     return f"    {{{', '.join(map(quoted, words))}, {', '.join(lists)}, {mutant.words.get('seeds', '0')}}},\n"
 
 

@@ -21,7 +21,7 @@ constexpr const char* usage =
     "usage: quorate-mutants --scenarios FOLDER [--jobs N] [--first-seed S] [--control N]\n"
     "                       [--killers FILE] [--only NAME]... [--list] [--shrink]\n"
     "Lives through seeds and scenarios with one seeded mistake after the other, until a property\n"
-    "that is named for it tells of it.\n"
+    "that is named for it reports it.\n"
     "  --control N   lives of the code without any of them, which must all be good; default 100\n"
     "  --killers F   begins with the lives that killed before; F is written anew when "
     "QUORATE_SEARCH is set\n"
@@ -120,7 +120,7 @@ std::string line_of(const Mutant& mutant, const Death& death) {
         std::snprintf(line, sizeof line, "SURVIVES    %-44s %llu seeds, %.1f s, %s%s%s",
                       mutant.name.c_str(), static_cast<unsigned long long>(death.seeds),
                       death.seconds, mutant.mistake.c_str(),
-                      death.others.empty() ? "" : "; only heard: ", death.others.c_str());
+                      death.others.empty() ? "" : "; only detected by: ", death.others.c_str());
     return line;
 }
 
@@ -166,7 +166,8 @@ void print_list() {
         for (const std::string& id : mutant.killers)
             std::printf(" %s", id.c_str());
         if (!mutant.canary.empty())
-            std::printf(" then %s does not hear %s", mutant.heard.c_str(), mutant.canary.c_str());
+            std::printf(" then %s does not detect %s", mutant.detector.c_str(),
+                        mutant.canary.c_str());
         std::printf("\n");
     }
 }

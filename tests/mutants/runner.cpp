@@ -31,7 +31,7 @@ using Clock = std::chrono::steady_clock;
 constexpr rlim_t processor_seconds = 900;
 constexpr rlim_t reduction_seconds = 300;  // the hard cap
 
-struct Heard {
+struct Detected {
     std::string id;
     std::string what;
 };
@@ -44,7 +44,7 @@ std::string text_of(const std::string& file) {
 }
 
 // "line 7: ...: S1 is violated: ..." counts for S1, any other failure for the scenario's claim.
-std::vector<Heard> live_scenario(const std::string& file) {
+std::vector<Detected> live_scenario(const std::string& file) {
     const std::string text = text_of(file);
     if (text.empty()) return {{"MISSING", file}};
     const sim::ScriptOutcome outcome = sim::run_script(text);
@@ -53,8 +53,8 @@ std::vector<Heard> live_scenario(const std::string& file) {
     // The failure of a tape: "FAIL safety seed=1 ... : S1: ...".
     const std::size_t verdict = outcome.failure.find(" : ");
     if (outcome.exit_code == 10 && end == std::string::npos && verdict != std::string::npos) {
-        const std::string told = outcome.failure.substr(verdict + 3);
-        return {{told.substr(0, told.find(": ")), told}};
+        const std::string description = outcome.failure.substr(verdict + 3);
+        return {{description.substr(0, description.find(": ")), description}};
     }
     if (end == std::string::npos) return {{"CLAIM", outcome.failure}};
     const std::size_t space = outcome.failure.rfind(' ', end - 1);
@@ -62,24 +62,24 @@ std::vector<Heard> live_scenario(const std::string& file) {
     return {{outcome.failure.substr(begin, end - begin), outcome.failure.substr(end + 14)}};
 }
 
-std::vector<Heard> heard_of(const sim::RunVerdict& verdict) {
-    std::vector<Heard> heard;
+std::vector<Detected> detections_of(const sim::RunVerdict& verdict) {
+    std::vector<Detected> detected;
     for (const Violation& one : verdict.violations)
-        heard.push_back({one.id, one.what});
-    if (verdict.ending == sim::Ending::did_not_settle) heard.push_back({"L1", verdict.what});
-    if (verdict.ending == sim::Ending::simulator_fault) heard.push_back({"SIM", verdict.what});
-    return heard;
+        detected.push_back({one.id, one.what});
+    if (verdict.ending == sim::Ending::did_not_settle) detected.push_back({"L1", verdict.what});
+    if (verdict.ending == sim::Ending::simulator_fault) detected.push_back({"SIM", verdict.what});
+    return detected;
 }
 
-std::vector<Heard> live_seed(std::uint64_t seed, bool twice, sim::OracleCounts& counts) {
+std::vector<Detected> live_seed(std::uint64_t seed, bool twice, sim::OracleCounts& counts) {
     sim::RunOptions options;
     options.seed = seed;
     const sim::RunVerdict verdict = sim::run_seed(options);
     sim::add(counts, verdict.counts);
-    std::vector<Heard> heard = heard_of(verdict);
+    std::vector<Detected> detected = detections_of(verdict);
     if (twice && sim::run_seed(options).digest != verdict.digest)
-        heard.push_back({"DETERMINISM", "the same seed gave another life"});
-    return heard;
+        detected.push_back({"DETERMINISM", "the same seed gave another life"});
+    return detected;
 }
 
 // The result that the process of a mutant leaves in shared memory, even if it crashes.
@@ -105,8 +105,8 @@ class Listener {
         : killers_(killers.begin(), killers.end()), left_(left) {}
 
     bool wants(const std::string& id) const { return killers_.count(id) > 0; }
-    bool enough(const std::vector<Heard>& heard) {
-        for (const Heard& one : heard) {
+    bool enough(const std::vector<Detected>& detected) {
+        for (const Detected& one : detected) {
             if (wants(one.id) || killers_.empty()) {
                 keep(left_.id, one.id);
                 keep(left_.what, one.what);
@@ -139,7 +139,7 @@ bool live_boundaries(const std::string& said, const Search& how, Listener& liste
     if (fault == nullptr || !reference) return listener.enough({{"MISSING", said + ": " + why}});
     for (const sim::BoundaryCase& one : sim::cases_of(*reference, *fault)) {
         keep(left.where, one.where);
-        if (listener.enough(heard_of(sim::run_tape(one.tape)))) return true;
+        if (listener.enough(detections_of(sim::run_tape(one.tape)))) return true;
     }
     return false;
 }
@@ -167,12 +167,12 @@ std::optional<sim::Tape> boundary_case(const std::string& where, const Search& h
 }
 
 // The findings of a life that is named as in Death::where; none if it no longer exists.
-std::vector<Heard> live_again(const std::string& where, bool twice, const Search& how) {
+std::vector<Detected> live_again(const std::string& where, bool twice, const Search& how) {
     sim::OracleCounts counts;
     if (by_seed(where)) return live_seed(seed_of(where), twice, counts);
     if (where.ends_with(".scn")) return live_scenario(how.scenarios + "/" + where);
     const auto tape = boundary_case(where, how);
-    return tape ? heard_of(sim::run_tape(*tape)) : std::vector<Heard>{};
+    return tape ? detections_of(sim::run_tape(*tape)) : std::vector<Detected>{};
 }
 
 // A rare event may be missing from few lives without any mistake. The right code shows it.
@@ -248,7 +248,7 @@ void listen_for_canary(const std::vector<std::size_t>& switches, const Mutant& m
     live_all(again, how, left);
 }
 
-std::string how_it_is_told(const Left& left) {
+std::string tape_heading(const Left& left) {
     return std::string(left.id) + ": " + std::string(left.what);
 }
 
@@ -266,7 +266,7 @@ void reduce(Left& left) {
     left.reduced.lives = shrunk->lives;
     left.reduced.episodes_left = shrunk->tape.episodes.size();
     left.reduced.replicas_left = shrunk->tape.replicas;
-    std::fputs(sim::text_of(shrunk->tape, how_it_is_told(left)).c_str(), stderr);
+    std::fputs(sim::text_of(shrunk->tape, tape_heading(left)).c_str(), stderr);
 }
 
 [[noreturn]] void be(const std::vector<std::size_t>& switches, const Mutant& mutant,
@@ -307,25 +307,25 @@ Task task_of(const Mutant& mutant) {
     if (mutant.canary.empty()) return task;
     const std::size_t canary = number_of(mutant.canary);
     task.switches.push_back(canary);
-    task.mutant.killers = {mutant.heard};
+    task.mutant.killers = {mutant.detector};
     task.mutant.scenarios = all_mutants()[canary].scenarios;
     task.mutant.boundaries = all_mutants()[canary].boundaries;
     task.mutant.seeds = all_mutants()[canary].seeds;
     return task;
 }
 
-Death silence_of(const Mutant& mutant, Death heard) {
-    const std::string told = mutant.heard + " of " + mutant.canary;
-    const bool crashed = heard.others.find("CRASH") != std::string::npos;
-    const bool unheard = heard.others == "UNHEARD";
-    heard.others = heard.killed ? "the canary is heard all the same: " + told
-                   : crashed    ? "the canary's lives crashed"
-                   : unheard    ? "without the mistake nobody hears the canary: " + told
+Death silence_of(const Mutant& mutant, Death detected) {
+    const std::string description = mutant.detector + " of " + mutant.canary;
+    const bool crashed = detected.others.find("CRASH") != std::string::npos;
+    const bool unheard = detected.others == "UNHEARD";
+    detected.others = detected.killed ? "the canary is detected all the same: " + description
+                      : crashed       ? "the canary's lives crashed"
+                      : unheard ? "without the mistake no oracle detects the canary: " + description
                                 : "";
-    heard.what = "nobody hears " + told;
-    heard.id = "CANARY";
-    heard.killed = heard.others.empty();
-    return heard;
+    detected.what = "no report by " + description;
+    detected.id = "CANARY";
+    detected.killed = detected.others.empty();
+    return detected;
 }
 
 // Forks processes and waits for them, a limited number at a time.
@@ -415,12 +415,12 @@ std::vector<Death> search(const std::vector<Mutant>& mutants, const Search& how,
 }
 
 Death control(const std::vector<std::string>& lives, std::uint64_t seeds, const Search& how) {
-    Mutant nobody;
-    nobody.known = lives;
-    nobody.seeds = seeds;
+    Mutant unmutated;
+    unmutated.known = lives;
+    unmutated.seeds = seeds;
     Death ended;
     Nursery nursery(1, how, [&](std::size_t, Death death) { ended = std::move(death); });
-    nursery.take(0, {nobody, {}});
+    nursery.take(0, {unmutated, {}});
     nursery.await_all();
     if (!ended.killed && !ended.others.empty()) ended.killed = true;
     return ended;

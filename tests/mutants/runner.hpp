@@ -14,7 +14,7 @@ struct Mutant {
     std::string mistake;
     std::string equivalent;  // why nothing can distinguish it from the right code; else empty
     std::string canary;      // a mistake in an oracle: with it this mutant is unreported ...
-    std::string heard;       // ... by this id
+    std::string detector;    // ... by this id
     std::vector<std::string> killers;
     std::vector<std::string> scenarios;
     std::vector<std::string> boundaries;  // "wiped-follower agent-dies": reference and fault

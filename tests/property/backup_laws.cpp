@@ -248,7 +248,7 @@ class MoodyStore final : public store::ObjectStore {
 // What was read waits in the spool for a store of any mood, while its writer is killed again and
 // again, and perhaps another agent writes the same.
 RC_GTEST_PROP(BackupLaw, HasAllThatWasReadWhenTheStoreIsBack, ()) {
-    static const auto nobody = *etcd::Client::create({"http://127.0.0.1:1", ""}, {});
+    static const auto dead_client = *etcd::Client::create({"http://127.0.0.1:1", ""}, {});
     const std::vector<etcd::Change> history = any_history();
     MemoryStore real;
     MoodyStore store(real);
@@ -276,7 +276,7 @@ RC_GTEST_PROP(BackupLaw, HasAllThatWasReadWhenTheStoreIsBack, ()) {
                 for (const etcd::Change& change : history)
                     if (change.revision >= tail.reached() && change.revision.value <= until)
                         changes.push_back(change);
-                RC_ASSERT(tail.take(*nobody, changes));
+                RC_ASSERT(tail.take(*dead_client, changes));
                 break;
             }
             case 3:

@@ -115,9 +115,9 @@ class Witness {
             probes_[ordinal] = probe.status;
     }
 
-    void hear(const State& before, const Event& event) {
+    void observe(const State& before, const Event& event) {
         now_ = event.at;
-        if (const auto* seen = std::get_if<ReplicaProbed>(&event.observation)) hear(*seen);
+        if (const auto* seen = std::get_if<ReplicaProbed>(&event.observation)) observe(*seen);
         const auto* ended = std::get_if<CommandEnded>(&event.observation);
         if (ended == nullptr) return;
         const CommandBody& body = before.in_flight.find(ended->id)->body;
@@ -217,7 +217,7 @@ class Witness {
         return std::any_of(probes_.begin(), probes_.end(),
                            [&](const auto& probe) { return probe.second.*alarm; });
     }
-    void hear(const ReplicaProbed& seen) {
+    void observe(const ReplicaProbed& seen) {
         const bool doubted = any(&MemberStatus::alarm_corrupt);
         probes_[seen.ordinal] = seen.status;
         if (!doubted && any(&MemberStatus::alarm_corrupt)) corrupt_since_ = now_;
@@ -250,7 +250,7 @@ void suffer(Judge judge) {
         const Span passed = dice.one_in(4) ? seconds(2) : milliseconds(200);
         const Event event{EventSeq{state.seq.value + 1}, state.now + passed,
                           next(state, sick, dice)};
-        witness.hear(state, event);
+        witness.observe(state, event);
         Step done = step(std::move(state), event);
         for (const Command& command : done.decision.commands) {
             if (const auto* compact = std::get_if<Compact>(&command.body)) witness.see(*compact);

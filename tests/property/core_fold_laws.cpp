@@ -116,7 +116,7 @@ RC_GTEST_PROP(FoldLaw, AnOutcomeEndsItsOwnCommandOnly, ()) {
     const CommandId id = known ? (state.in_flight.begin() + which)->first
                                : CommandId{state.last_command.value + 1 + below(9)};
     classify(known, "waited for");
-    classify(!known, "waited for by nobody");
+    classify(!known, "not waited for");
     const State after = folded(state, CommandEnded{id, Unknown{"?"}, {}}, state.now);
     RC_ASSERT(after.in_flight.size() == waiting - (known ? 1 : 0));
     RC_ASSERT(!after.in_flight.contains(id));

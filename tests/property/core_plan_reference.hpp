@@ -65,7 +65,7 @@ struct Reference {
         return ordinal.value < view.desired && !listed(ordinal) &&
                std::find(view.asking.begin(), view.asking.end(), ordinal) != view.asking.end();
     }
-    bool somebody_wants_in() const {
+    bool any_wants_in() const {
         return std::any_of(view.asking.begin(), view.asking.end(),
                            [&](Ordinal ordinal) { return wants_in(ordinal); });
     }
@@ -75,7 +75,7 @@ struct Reference {
             return voter_is_due(member) && may_remove(member);
         });
     }
-    bool somebody_is_surplus_or_lost() const {
+    bool any_is_surplus_or_lost() const {
         return std::any_of(view.members.begin(), view.members.end(),
                            [&](const auto& member) { return voter_is_due(member); });
     }
@@ -94,7 +94,7 @@ inline const char* objection(const PlanView& view, const Plan& plan) {
     const PlannedMember* member = ref.find(plan.member_id);
     switch (plan.kind) {
         case PlanKind::expel:
-            return view.expelling.empty() ? "expels nobody's identity" : nullptr;
+            return view.expelling.empty() ? "expels no identity" : nullptr;
         case PlanKind::admit:
             return member != nullptr && member->learner && !ref.learner_is_due(*member)
                        ? nullptr
@@ -116,8 +116,8 @@ inline const char* objection(const PlanView& view, const Plan& plan) {
             if (!view.expelling.empty()) return "an identity is not expelled";
             if (ref.learners() != 0) return "a learner is left alone";
             if (ref.a_removal_is_due()) return "a safe removal is left undone";
-            if (ref.has_quorum() && ref.somebody_wants_in() && ref.etcd_takes_an_add() &&
-                (!ref.somebody_is_surplus_or_lost() || ref.voters() == 1))
+            if (ref.has_quorum() && ref.any_wants_in() && ref.etcd_takes_an_add() &&
+                (!ref.any_is_surplus_or_lost() || ref.voters() == 1))
                 return "a replica that may come in is left outside";
             return nullptr;
     }

@@ -52,18 +52,18 @@ bool is_member(const ClusterRecord& record, const ReplicaEntry& entry) {
 void classify_plan(const RecoveryPlan& plan) {
     classify(plan.may_lose, "may lose");
     classify(!plan.may_lose, "loses nothing");
-    classify(!plan.silent.empty(), "somebody is silent");
+    classify(!plan.silent.empty(), "a replica is silent");
     classify(plan.survivors.size() > 1, "more than one survivor");
 }
 
 RC_GTEST_PROP(RecoveryLaw, TheSurvivorIsNeverBehindAnother, ()) {
     const ClusterRecord record = any_record();
     const auto plan = plan_recovery(record);
-    bool somebody = false;
+    bool any_survivor = false;
     for (const auto& [ordinal, entry] : record.replicas)
-        somebody = somebody || (is_member(record, entry) && entry.surviving);
+        any_survivor = any_survivor || (is_member(record, entry) && entry.surviving);
     classify(!plan, "no survivor");
-    RC_ASSERT(plan.has_value() == somebody);
+    RC_ASSERT(plan.has_value() == any_survivor);
     if (!plan) return;
     classify_plan(*plan);
     const Survivor best = plan->survivors.front();
@@ -223,7 +223,7 @@ RC_GTEST_PROP(RecoveryLaw, OneRowAnswersEachCaseAndSaysWhatTheRequirementsSay, (
     const auto bit = [&](int i) { return (bits >> i & 1) != 0; };
     const RecoveryCase input{bit(0), bit(1), bit(2), bit(3), bit(4), bit(5), bit(6)};
     const RecoveryRow& row = recovery_rule(input);
-    static const char* verdicts[] = {"wait",      "tell_empty",    "refuse_to_found", "start",
+    static const char* verdicts[] = {"wait",      "report_empty",  "refuse_to_found", "start",
                                      "set_aside", "ask_admission", "impossible"};
     for (std::size_t i = 0; i < std::size(verdicts); ++i)
         classify(row.verdict == static_cast<RecoveryVerdict>(i), verdicts[i]);

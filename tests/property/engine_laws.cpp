@@ -69,7 +69,7 @@ struct Agent {
 };
 
 // The observations of one agent, chosen for a life of its own.
-std::vector<Observation> told(const State& start) {
+std::vector<Observation> observations_for(const State& start) {
     const Life life(test::any_world());
     State state = start;
     std::vector<Observation> all;
@@ -85,7 +85,7 @@ Durable take(Agent& agent, std::vector<Observation> batch) { return agent.engine
 
 RC_GTEST_PROP(EngineLaw, BatchesFoldAsTheirConcatenation, ()) {
     const State& start = test::one_of(test::ripe());
-    const std::vector<Observation> all = told(start);
+    const std::vector<Observation> all = observations_for(start);
     Agent at_once(start);
     Agent in_pieces(start);
     RC_ASSERT(take(at_once, all) == Durable::yes);
@@ -106,7 +106,7 @@ RC_GTEST_PROP(EngineLaw, BatchesFoldAsTheirConcatenation, ()) {
 // A batch that the journal did not store has not happened. What it stored is everything.
 RC_GTEST_PROP(EngineLaw, OnlyWhatIsDurableHasHappened, ()) {
     const State& start = test::one_of(test::ripe());
-    const std::vector<Observation> all = told(start);
+    const std::vector<Observation> all = observations_for(start);
     Agent agent(start);
     const auto kept =
         static_cast<std::ptrdiff_t>(below(static_cast<std::uint32_t>(all.size()) + 1));

@@ -4,10 +4,10 @@ sim_tests = executable('sim_tests', 'sim_apart_test.cpp', 'sim_boundaries_test.c
   '../../tools/simulator/apart.cpp', 'sim_migration_test.cpp',
   include_directories: root, override_options: together, link_with: sim_lib, dependencies: gtest_main_optimized)
 
-# Seeds 1 to 300, and those in telling_seeds.txt. The long ones start first, so that no core is idle at the end.
+# Seeds 1 to 300, and those in covering_seeds.txt. The long ones start first, so that no core is idle at the end.
 test('sim_lives', sim_tests, args: '--gtest_filter=Lives.*',
   env: {'QUORATE_WAIVERS': meson.current_source_dir() / 'coverage_waivers.txt',
-    'QUORATE_TELLING_SEEDS': meson.current_source_dir() / 'telling_seeds.txt'},
+    'QUORATE_COVERING_SEEDS': meson.current_source_dir() / 'covering_seeds.txt'},
   suite: 'property', priority: 2, timeout: 3600)
 
 # Each fault at each command of each reference, and in long runs each pair of a few of them.

@@ -318,7 +318,7 @@ RC_GTEST_PROP(SettingsLaw, ADurationIsReadBackFromItsText, ()) {
     if (read) RC_ASSERT(host::parse_span(host::to_text(*read)) == read);
 }
 
-RC_GTEST_PROP(SettingsLaw, AnyValueIsTakenAndToldAgainOrRefusedAndNothingChanged, ()) {
+RC_GTEST_PROP(SettingsLaw, AnyValueIsTakenAndPrintedAgainOrRefusedAndNothingChanged, ()) {
     static const std::vector<std::string> likely = {
         "5s", "200ms", "2m",   "1h", "64MiB",     "0s",           "",   "3", "1m30s",
         "-1", "10",    "1GiB", "7d", "--x=1 --y", "99999999999h", "tcp"};

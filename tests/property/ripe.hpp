@@ -39,7 +39,7 @@ inline State after_an_outage(State state, Dice& dice) {
         if (local)
             ended.result = std::visit(Answer{state, dice}, *body);
         else
-            ended.outcome = Unknown{"nobody answers"};
+            ended.outcome = Unknown{"no answer"};
         take(state, std::move(ended), milliseconds(100));
     }
     return state;

@@ -92,25 +92,25 @@ INSTANTIATE_TEST_SUITE_P(Of, EveryPairOfBoundaries, testing::ValuesIn(all_refere
 // Every boundary is covered for every fault, except where the agent exits or the fault does not
 // apply.
 TEST(Enumeration, LeavesNoBoundaryOut) {
-    const Reference told = reference("shrinking-three-to-one");
+    const Reference baseline = reference("shrinking-three-to-one");
     for (const BoundaryFault& fault : boundary_faults()) {
         std::set<std::uint32_t> met;
-        for (const BoundaryCase& one : cases_of(told, fault))
+        for (const BoundaryCase& one : cases_of(baseline, fault))
             met.insert(one.command);
-        for (const Released& command : boundaries_of(told)) {
+        for (const Released& command : boundaries_of(baseline)) {
             if (met.count(static_cast<std::uint32_t>(command.number)) > 0) continue;
             const bool exits = std::holds_alternative<ExitAgent>(command.command.body);
-            const bool nobody_leads = fault.at(told, command).empty();
-            EXPECT_TRUE(exits || nobody_leads) << fault.name << " at command " << command.number
-                                               << " " << name_of(command.command.body);
+            const bool leaderless = fault.at(baseline, command).empty();
+            EXPECT_TRUE(exits || leaderless) << fault.name << " at command " << command.number
+                                             << " " << name_of(command.command.body);
         }
     }
 }
 
 TEST(Enumeration, ACommandIsNumberedAsTheLifeReleasesIt) {
-    const Reference told = reference("forming-three");
+    const Reference baseline = reference("forming-three");
     std::vector<std::uint64_t> numbers;
-    for (const Released& command : told.commands)
+    for (const Released& command : baseline.commands)
         numbers.push_back(command.number);
     ASSERT_GT(numbers.size(), 20U);
     for (std::size_t i = 0; i < numbers.size(); ++i)
@@ -118,15 +118,15 @@ TEST(Enumeration, ACommandIsNumberedAsTheLifeReleasesIt) {
 }
 
 // The first command with this name at or after `from`.
-Released first(const Reference& told, const std::string& name) {
-    for (const Released& command : boundaries_of(told))
+Released first(const Reference& baseline, const std::string& name) {
+    for (const Released& command : boundaries_of(baseline))
         if (name == name_of(command.command.body)) return command;
-    ADD_FAILURE() << "no " << name << " in " << told.name;
+    ADD_FAILURE() << "no " << name << " in " << baseline.name;
     return {};
 }
 
-Tape with(const Reference& told, const Released& at, Edge edge, Fault fault) {
-    Tape tape = told.tape;
+Tape with(const Reference& baseline, const Released& at, Edge edge, Fault fault) {
+    Tape tape = baseline.tape;
     Episode episode;
     episode.fault = fault;
     episode.one = fault == Fault::lose_answer || fault == Fault::lose_request ? 0 : at.agent;
@@ -137,8 +137,9 @@ Tape with(const Reference& told, const Released& at, Edge edge, Fault fault) {
 }
 
 // The world at the instant when the fault has begun there.
-std::unique_ptr<World> struck(const Reference& told, const Released& at, Edge edge, Fault fault) {
-    const Tape tape = with(told, at, edge, fault);
+std::unique_ptr<World> struck(const Reference& baseline, const Released& at, Edge edge,
+                              Fault fault) {
+    const Tape tape = with(baseline, at, edge, fault);
     auto world = std::make_unique<World>(config_of(tape));
     const Instant begin = world->kernel.now;
     for (const Episode& episode : tape.episodes) {
@@ -171,10 +172,10 @@ bool is_added(const World& world, Ordinal joiner) {
 }
 
 TEST(Edges, LieBetweenCommitEffectAndAnswer) {
-    const Reference told = reference("wiped-follower");
-    const Released add = first(told, "AddLearner");
+    const Reference baseline = reference("wiped-follower");
+    const Released add = first(baseline, "AddLearner");
     const Ordinal joiner = std::get<AddLearner>(add.command.body).ordinal;
-    const auto at = [&](Edge edge) { return struck(told, add, edge, Fault::kill_agent); };
+    const auto at = [&](Edge edge) { return struck(baseline, add, edge, Fault::kill_agent); };
     const auto before_commit = at(Edge::before_commit);
     const auto after_commit = at(Edge::after_commit);
     EXPECT_EQ(records(*before_commit, add.agent) + 1, records(*after_commit, add.agent));
@@ -183,7 +184,7 @@ TEST(Edges, LieBetweenCommitEffectAndAnswer) {
     const auto after_effect = at(Edge::after_effect);
     EXPECT_TRUE(is_added(*after_effect, joiner));
     EXPECT_NE(nullptr, after_effect->agents[add.agent]->state().in_flight.find(add.command.id))
-        << "nobody was told";
+        << "the outcome was not posted";
 }
 
 // Everything on which a later instant can depend, except random numbers.
@@ -204,11 +205,11 @@ std::vector<std::uint64_t> picture(const World& world) {
 
 // The reason why these edges are not enumerated twice.
 TEST(Edges, NothingPassesBetweenCommitAndRelease) {
-    const Reference told = reference("wiped-follower");
-    for (const Released& at : boundaries_of(told)) {
+    const Reference baseline = reference("wiped-follower");
+    for (const Released& at : boundaries_of(baseline)) {
         if (!at.opens) continue;
         const auto look = [&](Edge edge, Fault fault) {
-            return picture(*struck(told, at, edge, fault));
+            return picture(*struck(baseline, at, edge, fault));
         };
         const auto there = look(Edge::after_release, Fault::kill_etcd);
         EXPECT_EQ(there, look(Edge::before_commit, Fault::kill_etcd)) << at.number;
@@ -220,38 +221,39 @@ TEST(Edges, NothingPassesBetweenCommitAndRelease) {
 }
 
 TEST(Edges, ALostRequestIsNotCarriedOutALostAnswerIs) {
-    const Reference told = reference("wiped-follower");
-    const Released remove = first(told, "RemoveMember");
+    const Reference baseline = reference("wiped-follower");
+    const Released remove = first(baseline, "RemoveMember");
     const auto removals = [&](Fault fault) {
-        return run_tape(with(told, remove, Edge::after_release, fault)).counts.removals;
+        return run_tape(with(baseline, remove, Edge::after_release, fault)).counts.removals;
     };
-    EXPECT_EQ(told.verdict.counts.removals, removals(Fault::lose_answer));
-    EXPECT_EQ(told.verdict.counts.removals, removals(Fault::lose_request))
+    EXPECT_EQ(baseline.verdict.counts.removals, removals(Fault::lose_answer));
+    EXPECT_EQ(baseline.verdict.counts.removals, removals(Fault::lose_request))
         << "asked once more, and then carried out";
-    const RunVerdict lost = run_tape(with(told, remove, Edge::after_release, Fault::lose_request));
-    EXPECT_GT(lost.decisions, told.verdict.decisions);
+    const RunVerdict lost =
+        run_tape(with(baseline, remove, Edge::after_release, Fault::lose_request));
+    EXPECT_GT(lost.decisions, baseline.verdict.decisions);
 }
 
 // The enumeration finds mistakes: a core that takes every lost answer for a success.
 Step believes_in_silence(State state, const Event& event) {
-    Event told = event;
-    if (auto* ended = std::get_if<CommandEnded>(&told.observation))
+    Event altered = event;
+    if (auto* ended = std::get_if<CommandEnded>(&altered.observation))
         if (std::holds_alternative<Unknown>(ended->outcome)) ended->outcome = Done{};
-    return step(std::move(state), told);
+    return step(std::move(state), altered);
 }
 
 TEST(Enumeration, FindsAMistakeThatIsAtOneBoundaryOnly) {
-    const Reference told = reference("wiped-follower");
+    const Reference baseline = reference("wiped-follower");
     EnumerateOptions options;
     options.run = [](const Tape& tape) {
         return run_tape(tape, {.stop = Stop::at_the_first_violation, .core = &believes_in_silence});
     };
     options.faults = {boundary_fault("request-lost")};
-    const EnumerateReport report = enumerate({told}, options);
+    const EnumerateReport report = enumerate({baseline}, options);
     ASSERT_FALSE(report.failures.empty());
     EXPECT_NE(0, report.exit_code());
     EXPECT_LT(report.failures.size(), report.lives);
-    EXPECT_TRUE(options.run(told.tape).good()) << "the reference alone does not show it";
+    EXPECT_TRUE(options.run(baseline.tape).good()) << "the reference alone does not show it";
     // The printed text reproduces this life.
     const std::string text = text_of(report.failures.front());
     std::string why;

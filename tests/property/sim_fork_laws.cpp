@@ -25,7 +25,7 @@ Tape any_tape() {
 }
 
 // The complete result of a life as text.
-std::string told(const RunVerdict& verdict) {
+std::string verdict_text(const RunVerdict& verdict) {
     std::string text = text_of(verdict);
     const auto add = [&](std::uint64_t number) { text += " " + std::to_string(number); };
     for (const OracleCounter& counter : oracle_counters)
@@ -61,11 +61,11 @@ RC_GTEST_PROP(ForkLaw, ForkAndOriginGoOnAsTheLifeThatWasNeverForked, ()) {
     classify(world.repair_under_way(), "a repair is under way");
     const bool fork_first = coin();
     const std::uint64_t digest = origin.world().kernel.digest;
-    const std::string one = told(live(fork_first ? fork : origin));
+    const std::string one = verdict_text(live(fork_first ? fork : origin));
     if (fork_first) RC_ASSERT(origin.world().kernel.digest == digest);
     if (!fork_first) RC_ASSERT(fork.world().kernel.digest == digest);
-    const std::string other = told(live(fork_first ? origin : fork));
-    const std::string never_forked = told(run_tape(tape));
+    const std::string other = verdict_text(live(fork_first ? origin : fork));
+    const std::string never_forked = verdict_text(run_tape(tape));
     RC_ASSERT(one == never_forked);
     RC_ASSERT(other == never_forked);
 }
@@ -97,7 +97,7 @@ RC_GTEST_PROP(CheckpointLaw, TheyCoverTheLifeWithinTheirBounds, ()) {
     if (!large) limits.bytes_most = (1 + below(3)) << 20;
     Checkpoints kept(limits);
     const RunVerdict verdict = run_tape(tape, {.checkpoints = &kept});
-    RC_ASSERT(told(verdict) == told(run_tape(tape)));
+    RC_ASSERT(verdict_text(verdict) == verdict_text(run_tape(tape)));
     RC_ASSERT(kept.all().size() <= limits.most);
     RC_ASSERT(kept.bytes() <= limits.bytes_most);
     classify(kept.all().size() > 3, "more than three");
@@ -114,11 +114,11 @@ RC_GTEST_PROP(CheckpointLaw, TheyCoverTheLifeWithinTheirBounds, ()) {
     const auto one =
         std::next(kept.all().begin(), below(static_cast<std::uint32_t>(kept.all().size())));
     Course rest(*one);
-    RC_ASSERT(told(live(rest)) == told(verdict));
+    RC_ASSERT(verdict_text(live(rest)) == verdict_text(verdict));
 }
 
 // A core that never adds a member. Lives with it fail, and end at different times.
-Step adds_nobody(State state, const Event& event) {
+Step adds_no_member(State state, const Event& event) {
     Step result = step(std::move(state), event);
     std::erase_if(result.decision.commands, [](const Command& command) {
         return std::holds_alternative<AddLearner>(command.body);
@@ -162,7 +162,7 @@ Tape edited(Tape tape) {
 
 RC_GTEST_PROP(ResumeLaw, ALifeThatIsResumedByAnotherTapeIsThatTapesLife, ()) {
     LifeOptions options;
-    if (coin()) options = {.stop = Stop::at_the_first_violation, .core = &adds_nobody};
+    if (coin()) options = {.stop = Stop::at_the_first_violation, .core = &adds_no_member};
     Checkpoints kept({.every = seconds(1 + below(8))});
     Tape tape = any_tape();
     Course first(tape, options);
@@ -179,8 +179,8 @@ RC_GTEST_PROP(ResumeLaw, ALifeThatIsResumedByAnotherTapeIsThatTapesLife, ()) {
         Course life = from != nullptr ? Course(*from) : Course(other, options);
         if (from != nullptr) life.turn_to(other);
         Checkpoints beyond = kept.beyond(from);
-        const std::string resumed = told(live(life, &beyond));
-        RC_ASSERT(resumed == told(run_tape(other, options)));
+        const std::string resumed = verdict_text(live(life, &beyond));
+        RC_ASSERT(resumed == verdict_text(run_tape(other, options)));
         if (coin()) continue;  // this candidate is not kept
         kept.follow(from, std::move(beyond));
         tape = other;

@@ -30,7 +30,7 @@ World& settled(World& world) {
     return world;
 }
 
-TEST(Api, AnAgentHearsWhatItsServerShows) {
+TEST(Api, AnAgentSeesWhatItsServerShows) {
     World world(quick());
     settled(world);
     world.suffer("stale cache 1 20");
@@ -236,7 +236,8 @@ TEST(Names, ANewPodIsLookedForAtItsOldAddress) {
     world.delete_pod(1);
     world.run_for(seconds(3));
     EXPECT_FALSE(world.network.whole());
-    EXPECT_TRUE(world.network.hears(1, 0)) << "who is new asks, and is told right";
+    EXPECT_TRUE(world.network.delivers(1, 0))
+        << "a new pod looks the name up and gets the right address";
     world.run_for(seconds(40));
     EXPECT_TRUE(world.network.whole()) << "no answer is kept for longer";
 }

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "sim/run/run.hpp"
-#include "tests/support/telling_lives.hpp"
+#include "tests/support/covering_lives.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -87,7 +87,7 @@ TEST(Lives, EachKeepsTheInvariantsAndSettles) {
 // Names of the waived cells of the coverage report. Each line has its reason after a tab.
 std::vector<std::string> waived() {
     std::vector<std::string> names;
-    for (const std::string& line : test::telling_lives(test::variable("QUORATE_WAIVERS")))
+    for (const std::string& line : test::covering_lives(test::variable("QUORATE_WAIVERS")))
         names.push_back(line.substr(0, line.find('\t')));
     return names;
 }
@@ -123,7 +123,7 @@ TEST(Lives, MeetEveryRuleEveryRareTruthAndEveryFaultOfTheHost) {
     std::vector<std::string> seeds;
     for (std::uint64_t seed = number_of_lives() + 1; seed <= 12'000; ++seed)
         seeds.push_back(std::to_string(seed));
-    test::search_lives(test::variable("QUORATE_TELLING_SEEDS"), seeds,
+    test::search_lives(test::variable("QUORATE_COVERING_SEEDS"), seeds,
                        missing_in(lived, waivers).size(), [&](const std::string& seed) {
                            lived.live(std::stoull(seed));
                            return missing_in(lived, waivers).size();

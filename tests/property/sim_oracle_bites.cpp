@@ -11,7 +11,7 @@ namespace quorate::sim {
 namespace {
 
 // Runs three replicas until they are steady, then begins the fault.
-bool hears(const char* id, Core core, const char* fault, Span then) {
+bool detects(const char* id, Core core, const char* fault, Span then) {
     World world(quick(3, core));
     world.run_for(seconds(20));
     EXPECT_TRUE(world.steady());
@@ -51,21 +51,21 @@ Step compares_nothing(State state, const Event& event) {
 }
 
 TEST(Oracle, S14BitesWhenTheVotersAreNotCompared) {
-    EXPECT_TRUE(hears("S14", compares_nothing, "change 1", minutes(1)));
-    EXPECT_FALSE(hears("S14", &step, "change 1", minutes(1)));
+    EXPECT_TRUE(detects("S14", compares_nothing, "change 1", minutes(1)));
+    EXPECT_FALSE(detects("S14", &step, "change 1", minutes(1)));
 }
 
-Step hears_no_silence(State state, const Event& event) {
-    Event told = event;
-    if (auto* probed = std::get_if<ReplicaProbed>(&told.observation))
+Step ignores_silence(State state, const Event& event) {
+    Event altered = event;
+    if (auto* probed = std::get_if<ReplicaProbed>(&altered.observation))
         if (!probed->status.serves && event.at > Instant{} + seconds(15))
-            told.observation = TimerFired{};
-    return step(std::move(state), told);
+            altered.observation = TimerFired{};
+    return step(std::move(state), altered);
 }
 
 TEST(Oracle, S15BitesWhenOneThatIsCutOffIsStillReady) {
-    EXPECT_TRUE(hears("S15", hears_no_silence, "partition 0 | 1 2", seconds(20)));
-    EXPECT_FALSE(hears("S15", &step, "partition 0 | 1 2", seconds(20)));
+    EXPECT_TRUE(detects("S15", ignores_silence, "partition 0 | 1 2", seconds(20)));
+    EXPECT_FALSE(detects("S15", &step, "partition 0 | 1 2", seconds(20)));
 }
 
 TEST(Oracle, S22BitesWhenAnAgentSeesAnEtcdThatItCannotReach) {
@@ -79,27 +79,27 @@ TEST(Oracle, S22BitesWhenAnAgentSeesAnEtcdThatItCannotReach) {
     EXPECT_TRUE(found(world, "S22"));
 }
 
-Step hears_no_alarm(State state, const Event& event) {
-    Event told = event;
-    if (auto* probed = std::get_if<ReplicaProbed>(&told.observation)) {
+Step ignores_alarms(State state, const Event& event) {
+    Event altered = event;
+    if (auto* probed = std::get_if<ReplicaProbed>(&altered.observation)) {
         probed->status.alarm_corrupt = false;
         probed->status.accused.clear();
     }
-    return step(std::move(state), told);
+    return step(std::move(state), altered);
 }
 
 TEST(Oracle, L4BitesWhenTheAlarmReachesNoAgent) {
-    EXPECT_TRUE(hears("L4", hears_no_alarm, "accuse 1", minutes(1)));
-    EXPECT_FALSE(hears("L4", &step, "accuse 1", minutes(1)));
+    EXPECT_TRUE(detects("L4", ignores_alarms, "accuse 1", minutes(1)));
+    EXPECT_FALSE(detects("L4", &step, "accuse 1", minutes(1)));
 }
 
 Step waits_without_end(State state, const Event& event) {
-    Event told = event;
-    if (auto* started = std::get_if<AgentStarted>(&told.observation)) {
+    Event altered = event;
+    if (auto* started = std::get_if<AgentStarted>(&altered.observation)) {
         started->settings.policy.learner_stuck_after = minutes(60);
         started->settings.policy.unresponsive_after = minutes(60);
     }
-    return step(std::move(state), told);
+    return step(std::move(state), altered);
 }
 
 bool a_lost_learner_is_overlooked(Core core) {
@@ -127,19 +127,19 @@ TEST(Oracle, L4BitesWhenALearnerIsWaitedForWithoutEnd) {
 
 // The core never gets the result of an examination.
 Step examines_in_vain(State state, const Event& event) {
-    Event told = event;
-    if (auto* ended = std::get_if<CommandEnded>(&told.observation))
+    Event altered = event;
+    if (auto* ended = std::get_if<CommandEnded>(&altered.observation))
         if (std::holds_alternative<DiskReport>(ended->result) && event.at > Instant{} + seconds(15))
-            told.observation = TimerFired{};
-    return step(std::move(state), told);
+            altered.observation = TimerFired{};
+    return step(std::move(state), altered);
 }
 
 TEST(Oracle, L4BitesWhenAStrangeVolumeIsNeverLookedInto) {
-    EXPECT_TRUE(hears("L4", examines_in_vain, "clone 0 1", minutes(2)));
-    EXPECT_FALSE(hears("L4", &step, "clone 0 1", minutes(2)));
+    EXPECT_TRUE(detects("L4", examines_in_vain, "clone 0 1", minutes(2)));
+    EXPECT_FALSE(detects("L4", &step, "clone 0 1", minutes(2)));
 }
 
-Step removes_nobody(State state, const Event& event) {
+Step removes_no_member(State state, const Event& event) {
     Step result = step(std::move(state), event);
     std::erase_if(result.decision.commands, [](const Command& command) {
         return std::holds_alternative<RemoveMember>(command.body);
@@ -148,8 +148,8 @@ Step removes_nobody(State state, const Event& event) {
 }
 
 TEST(Oracle, L6BitesWhenThreeDoNotBecomeOne) {
-    EXPECT_TRUE(hears("L6", removes_nobody, "scale 1", minutes(3)));
-    EXPECT_FALSE(hears("L6", &step, "scale 1", minutes(3)));
+    EXPECT_TRUE(detects("L6", removes_no_member, "scale 1", minutes(3)));
+    EXPECT_FALSE(detects("L6", &step, "scale 1", minutes(3)));
 }
 
 Step stops_without_the_api(State state, const Event& event) {
@@ -162,8 +162,8 @@ Step stops_without_the_api(State state, const Event& event) {
 }
 
 TEST(Oracle, L8BitesWhenAnEtcdIsStoppedForWantOfTheApi) {
-    EXPECT_TRUE(hears("L8", stops_without_the_api, "api outage", minutes(1)));
-    EXPECT_FALSE(hears("L8", &step, "api outage", minutes(1)));
+    EXPECT_TRUE(detects("L8", stops_without_the_api, "api outage", minutes(1)));
+    EXPECT_FALSE(detects("L8", &step, "api outage", minutes(1)));
 }
 
 Step never_tries_again(State state, const Event& event) {
@@ -174,8 +174,8 @@ Step never_tries_again(State state, const Event& event) {
 }
 
 TEST(Oracle, L11BitesWhenARepairIsForgotten) {
-    EXPECT_TRUE(hears("L11", never_tries_again, "wipe 2", minutes(4)));
-    EXPECT_FALSE(hears("L11", &step, "wipe 2", minutes(4)));
+    EXPECT_TRUE(detects("L11", never_tries_again, "wipe 2", minutes(4)));
+    EXPECT_FALSE(detects("L11", &step, "wipe 2", minutes(4)));
 }
 
 TEST(Oracle, L11BitesWhenACommandEndsTwice) {

@@ -185,12 +185,12 @@ TEST(Oracle, S5BitesWhenARolledBackVolumeRuns) {
 
 // Every comparison gives "equal".
 Step believes_any_content(State state, const Event& event) {
-    Event told = event;
-    if (auto* ended = std::get_if<CommandEnded>(&told.observation))
+    Event altered = event;
+    if (auto* ended = std::get_if<CommandEnded>(&altered.observation))
         if (auto* compared = std::get_if<ContentCompared>(&ended->result))
             for (auto& [ordinal, hash] : compared->hashes)
                 hash.hash = 1;
-    return step(std::move(state), told);
+    return step(std::move(state), altered);
 }
 
 // Runs until the new replica's volume holds a write, changes that write on the disk, and goes on:

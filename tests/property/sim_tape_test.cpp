@@ -112,7 +112,7 @@ TEST(Faults, WhatLastsIsFelt) {
         Fault::wall_ahead,   Fault::wall_back,  Fault::out_of_memory, Fault::crash_loop,
         Fault::port_taken,   Fault::no_files,   Fault::leftover,      Fault::bandwidth,
         Fault::blackhole,    Fault::slow_apply, Fault::auth,          Fault::flip_journal,
-        Fault::full_journal, Fault::tell_twice, Fault::false_reports};
+        Fault::full_journal, Fault::post_twice, Fault::false_reports};
     std::array<std::uint64_t, faults_count> felt{};
     for (options.seed = 1; options.seed <= 60; ++options.seed) {
         const RunVerdict verdict = run_seed(options);
@@ -157,14 +157,14 @@ TEST(Faults, OneThatLastsIsOverWhenItsTimeIs) {
     world.suffer("partition 0 | 1 2 for 3s");
     world.suffer("one-way 1 0 for 5s");
     world.run_for(seconds(4));
-    EXPECT_TRUE(world.network.hears(0, 1));
-    EXPECT_FALSE(world.network.hears(1, 0)) << "another fault still holds it";
+    EXPECT_TRUE(world.network.delivers(0, 1));
+    EXPECT_FALSE(world.network.delivers(1, 0)) << "another fault still holds it";
     world.run_for(seconds(2));
     EXPECT_TRUE(world.network.whole());
 }
 
 // A core that never adds a member, so every fault that loses one makes the life fail.
-Step adds_nobody(State state, const Event& event) {
+Step adds_no_member(State state, const Event& event) {
     Step result = step(std::move(state), event);
     std::erase_if(result.decision.commands, [](const Command& command) {
         return std::holds_alternative<AddLearner>(command.body);
@@ -173,9 +173,9 @@ Step adds_nobody(State state, const Event& event) {
 }
 
 TEST(Shrink, KeepsTheFailureAndLosesTheRest) {
-    const ShrinkOptions options{.core = &adds_nobody};
+    const ShrinkOptions options{.core = &adds_no_member};
     const auto run = [](const Tape& tape) {
-        return run_tape(tape, {.stop = Stop::at_the_first_violation, .core = &adds_nobody});
+        return run_tape(tape, {.stop = Stop::at_the_first_violation, .core = &adds_no_member});
     };
     Tape tape;
     std::optional<Shrunk> shrunk;
@@ -183,7 +183,7 @@ TEST(Shrink, KeepsTheFailureAndLosesTheRest) {
         tape = drawn(seed);
         if (tape.episodes.size() > 20) shrunk = shrink(tape, options);
     }
-    ASSERT_TRUE(shrunk) << "no life fails with a core that adds nobody";
+    ASSERT_TRUE(shrunk) << "no life fails with a core that adds no member";
     EXPECT_FALSE(shrunk->verdict.good());
     EXPECT_EQ(shrunk->verdict.signature(), run(shrunk->tape).signature());
     EXPECT_LE(shrunk->tape.episodes.size(), 8U) << text_of(shrunk->tape, "reduced");
@@ -194,7 +194,7 @@ TEST(Shrink, KeepsTheFailureAndLosesTheRest) {
             EXPECT_NE(shrunk->verdict.signature(), run(without).signature());
         }
     // Without checkpoints the same lives give the same result.
-    const auto slowly = shrink(tape, {.core = &adds_nobody, .checkpoints = {.most = 0}});
+    const auto slowly = shrink(tape, {.core = &adds_no_member, .checkpoints = {.most = 0}});
     ASSERT_TRUE(slowly);
     EXPECT_EQ(shrunk->tape, slowly->tape);
     EXPECT_EQ(shrunk->verdict.digest, slowly->verdict.digest);

@@ -16,5 +16,5 @@ test('scenario', executable('scenario_test', 'scenario_test.cpp', 'answered.cpp'
   include_directories: root, override_options: together, link_with: sim_lib, dependencies: gtest_main_optimized, link_args: watching),
   suite: 'scenario', priority: 2, timeout: 300,
   env: {'QUORATE_SCENARIOS': meson.project_source_root() / 'scenarios',
-    'QUORATE_TELLING_SCENARIOS': meson.current_source_dir() / 'telling_scenarios.txt',
+    'QUORATE_COVERING_SCENARIOS': meson.current_source_dir() / 'covering_scenarios.txt',
     'QUORATE_OUT_OF_REACH': meson.current_source_dir() / 'out_of_reach.txt'})

@@ -16,7 +16,7 @@
 #include "sim/script/script.hpp"
 #include "tests/scenario/answered.hpp"
 #include "tests/scenario/scenarios.hpp"
-#include "tests/support/telling_lives.hpp"
+#include "tests/support/covering_lives.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -58,7 +58,7 @@ std::string with_seed(const std::string& text, const std::string& seed) {
 // Delays are drawn from the seed, and some rules are for races. scenario_test.cpp runs each
 // scenario with its own seed. Here the same scenarios run with several seeds, "7 repair/x.scn",
 // until every rule has answered.
-Lines told_with_several_seeds(const std::vector<std::string>& scenarios) {
+Lines lives_with_several_seeds(const std::vector<std::string>& scenarios) {
     Lines lives;
     for (int seed = 1; seed <= 40; ++seed)
         for (const std::string& name : scenarios)
@@ -66,7 +66,7 @@ Lines told_with_several_seeds(const std::vector<std::string>& scenarios) {
     return lives;
 }
 
-void tell(const std::string& life) {
+void run_life(const std::string& life) {
     const std::size_t space = life.find(' ');
     run_script(with_seed(text_of_scenario(life.substr(space + 1)), life.substr(0, space)));
 }
@@ -124,10 +124,10 @@ TEST(Rules, EachAnswersInSomeScenario) {
     for (const std::string& rule : all)
         if (!out_of_reach.count(rule)) wanted.insert(rule);
     answered().clear();
-    test::search_lives(test::variable("QUORATE_TELLING_SCENARIOS"),
-                       told_with_several_seeds(all_scenarios()), wanted.size(),
+    test::search_lives(test::variable("QUORATE_COVERING_SCENARIOS"),
+                       lives_with_several_seeds(all_scenarios()), wanted.size(),
                        [&](const std::string& life) {
-                           tell(life);
+                           run_life(life);
                            return unanswered(wanted);
                        });
     for (const std::string& problem : problems(all, answered_by_name(), out_of_reach))
@@ -138,7 +138,7 @@ TEST(Rules, OneThatNoScenarioReachesIsFound) {
     const Names all = all_names();
     EXPECT_GT(all.size(), 150U);
     answered().clear();
-    tell("1 repair/a-wiped-replica-joins-afresh.scn");
+    run_life("1 repair/a-wiped-replica-joins-afresh.scn");
     const Names few = answered_by_name();
     for (const char* rule : {"X03", "D04", "N10", "E01", "H16"})
         EXPECT_TRUE(few.count(rule)) << rule;
@@ -150,7 +150,8 @@ TEST(Rules, OneThatNoScenarioReachesIsFound) {
 
 TEST(Rules, ALineOfNoUseIsFound) {
     const Names all = all_names();
-    std::istringstream lines("# comment\n\nH16 nobody is promoted here\nX99 what is that\nH17\n");
+    std::istringstream lines(
+        "# comment\n\nH16 no learner is promoted here\nX99 what is that\nH17\n");
     Names answering = all;
     answering.erase("H17");
     EXPECT_EQ(

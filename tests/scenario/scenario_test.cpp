@@ -21,7 +21,7 @@ TEST_P(Scenario, GoesAsItClaims) {
     ASSERT_TRUE(lived.outcome.good)
         << GetParam() << "\n  claim: " << lived.outcome.claim << "\n  " << lived.outcome.failure;
     if (std::getenv("QUORATE_REWRITE") != nullptr) {
-        std::ofstream(root_of_scenarios() / GetParam()) << with_golden(text, lived.told);
+        std::ofstream(root_of_scenarios() / GetParam()) << with_golden(text, lived.transcript);
         return;
     }
     EXPECT_TRUE(golden_in(text)) << GetParam() << " has no golden block";
@@ -65,24 +65,24 @@ constexpr const char* three_form =
 TEST(Golden, SaysWhatTheLifeAmountedTo) {
     const LivedScript lived = live_script(three_form);
     ASSERT_TRUE(lived.outcome.good) << lived.outcome.failure;
-    EXPECT_EQ(lived.told.back(), "PASS");
-    EXPECT_EQ(lived.told.size(), 4U) << "three founders, and how it ended";
+    EXPECT_EQ(lived.transcript.back(), "PASS");
+    EXPECT_EQ(lived.transcript.size(), 4U) << "three founders, and how it ended";
     EXPECT_EQ(lived.differs, "") << "it has no block yet";
-    const std::string written = with_golden(three_form, lived.told);
+    const std::string written = with_golden(three_form, lived.transcript);
     EXPECT_EQ(live_script(written).differs, "");
     EXPECT_EQ(live_script(written).outcome.digest, lived.outcome.digest) << "it is passed over";
-    EXPECT_EQ(with_golden(written, lived.told), written);
+    EXPECT_EQ(with_golden(written, lived.transcript), written);
 }
 
 TEST(Golden, IsNotWhatTheLifeAmountedToAnyMore) {
-    Lines told = live_script(three_form).told;
-    const std::string founder = told[1];
-    told[1] = "removes replica 1";
-    const LivedScript lived = live_script(with_golden(three_form, told));
+    Lines transcript = live_script(three_form).transcript;
+    const std::string founder = transcript[1];
+    transcript[1] = "removes replica 1";
+    const LivedScript lived = live_script(with_golden(three_form, transcript));
     EXPECT_TRUE(lived.outcome.good) << "that is for the block to say";
     EXPECT_EQ(lived.differs, "line 2 of its golden block: removes replica 1; now: " + founder);
-    told.resize(1);
-    EXPECT_NE(live_script(with_golden(three_form, told)).differs, "") << "more has happened";
+    transcript.resize(1);
+    EXPECT_NE(live_script(with_golden(three_form, transcript)).differs, "") << "more has happened";
 }
 
 TEST(Golden, TakesThePlaceOfTheOneBefore) {

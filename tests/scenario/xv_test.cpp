@@ -56,7 +56,7 @@ TEST(XvGrammar, AnOutcomeHoldsForTheReleasesItNames) {
 }
 
 TEST(XvGrammar, AStepWithoutItsOutcomeIsAContradiction) {
-    const Scenario scenario = parse("small", "claim it is told\nboot a\nput a 1\n");
+    const Scenario scenario = parse("small", "claim it is recorded\nboot a\nput a 1\n");
     EXPECT_EQ(contradiction(scenario, {3, 6, 16}, {"ok"}),
               "line 3: put a 1: \"ok\"; the file says nothing");
 }
@@ -96,7 +96,7 @@ TEST(XvGrammar, WhatWasSeenIsWrittenByRelease) {
 }
 
 TEST(XvGrammar, WhatIsLeftToTheModelStaysSo) {
-    const std::string text = "claim who knows\nboot a\nput a 1\n  = any\ntable a\n  = any\n";
+    const std::string text = "claim any outcome\nboot a\nput a 1\n  = any\ntable a\n  = any\n";
     EXPECT_EQ(rewritten(text, {{{3, 4, 23}, {"ok", "a voter"}}}), text);
     EXPECT_EQ(contradiction(parse("small", text), {3, 4, 23}, {"no-space", "?"}), "");
 }

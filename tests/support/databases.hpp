@@ -16,7 +16,7 @@ namespace quorate::test {
 enum class DatabaseKind { sqlite, postgres, mariadb };
 std::string name_of(DatabaseKind kind);
 
-// A server runs on a port of 127.0.0.1. It refuses to run as root, so then it runs as nobody.
+// A server runs on a port of 127.0.0.1. It refuses to run as root, so then it drops privileges.
 class Database {
   public:
     explicit Database(DatabaseKind kind);

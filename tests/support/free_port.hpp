@@ -17,7 +17,7 @@
 
 namespace quorate::test {
 
-inline bool nobody_listens(std::uint16_t port) {
+inline bool port_is_unused(std::uint16_t port) {
     const int handle = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int reuse = 1;  // connections in TIME_WAIT do not count
     ::setsockopt(handle, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
@@ -42,7 +42,7 @@ inline std::uint16_t free_port() {
         if (lock < 0) continue;
         const auto port = static_cast<std::uint16_t>(next);
         // The lock stays open until the program ends.
-        if (::flock(lock, LOCK_EX | LOCK_NB) == 0 && nobody_listens(port)) return ++next, port;
+        if (::flock(lock, LOCK_EX | LOCK_NB) == 0 && port_is_unused(port)) return ++next, port;
         ::close(lock);
     }
     throw std::runtime_error("no free port on 127.0.0.1");

@@ -31,15 +31,15 @@ ContentFound found(Span age, std::vector<std::uint32_t> doubted,
     return found;
 }
 
-PeerReported telling(std::uint32_t from, std::uint64_t sequence,
-                     std::optional<ContentFound> content) {
+PeerReported reporting(std::uint32_t from, std::uint64_t sequence,
+                       std::optional<ContentFound> content) {
     return {Ordinal{from}, {Lineage{"0c6e"}, 50 + from, sequence, {}, {}, {}, std::move(content)}};
 }
 PeerReported doubting(std::uint32_t from, std::uint64_t sequence, Span age = {}) {
-    return telling(from, sequence, found(age, {1}, {0, 2}));
+    return reporting(from, sequence, found(age, {1}, {0, 2}));
 }
 PeerReported agreeing(std::uint32_t from, std::uint64_t sequence, Span age = {}) {
-    return telling(from, sequence, found(age, {}, {0, 1, 2}));
+    return reporting(from, sequence, found(age, {}, {0, 1, 2}));
 }
 
 bool replica_1_is_ready(const State& state) { return is_ready(state, test::serving_status(1)); }
@@ -74,7 +74,7 @@ TEST(PeersDoubt, TakesReadinessFromTheMemberItNames) {
     const State state = hearing();
     ASSERT_TRUE(replica_1_is_ready(state));
     EXPECT_FALSE(replica_1_is_ready(next_state(state, doubting(0, 1))));
-    EXPECT_TRUE(replica_1_is_ready(next_state(state, telling(0, 1, found({}, {2}, {0, 1})))));
+    EXPECT_TRUE(replica_1_is_ready(next_state(state, reporting(0, 1, found({}, {2}, {0, 1})))));
 }
 
 // After a clock went back, or at the start of a life, a peer's doubt may be older than this life.
@@ -101,7 +101,7 @@ TEST(PeersDoubt, EndsWithALaterComparisonThatAgreesWhicheverAgentMadeIt) {
     EXPECT_TRUE(replica_1_is_ready(next_state(state, agreeing(0, 2)))) << "by the same agent";
     EXPECT_TRUE(replica_1_is_ready(next_state(state, agreeing(2, 1)))) << "by another";
     EXPECT_TRUE(replica_1_is_ready(having_compared(state, {7, 7, 7}))) << "by this one";
-    EXPECT_FALSE(replica_1_is_ready(next_state(state, telling(2, 1, found({}, {}, {0, 2})))))
+    EXPECT_FALSE(replica_1_is_ready(next_state(state, reporting(2, 1, found({}, {}, {0, 2})))))
         << "one that this member did not answer says nothing of it";
 }
 
@@ -123,23 +123,23 @@ TEST(PeersDoubt, IsNotBroughtBackByAReportThatWasOvertaken) {
 
 TEST(PeersDoubt, IsNotTakenBackByAReportWithoutAResult) {
     State state = next_state(hearing(), doubting(0, 1));
-    state = next_state(state, telling(0, 2, std::nullopt));
+    state = next_state(state, reporting(0, 2, std::nullopt));
     EXPECT_FALSE(replica_1_is_ready(state));
-    PeerReported fresh = telling(0, 1, std::nullopt);
+    PeerReported fresh = reporting(0, 1, std::nullopt);
     fresh.report.boot = 99;
     EXPECT_FALSE(replica_1_is_ready(next_state(state, fresh))) << "another life of that agent";
 }
 
 TEST(PeersDoubt, IsNotEndedByAComparisonThatItsMemberDidNotAnswer) {
     State state = next_state(hearing(), doubting(0, 1, seconds(9)));
-    state = next_state(state, telling(0, 2, found(seconds(1), {2}, {0})));
+    state = next_state(state, reporting(0, 2, found(seconds(1), {2}, {0})));
     EXPECT_FALSE(replica_1_is_ready(state));
-    state = next_state(state, telling(0, 3, found(seconds(1), {2}, {0})));
-    EXPECT_FALSE(replica_1_is_ready(state)) << "told again";
+    state = next_state(state, reporting(0, 3, found(seconds(1), {2}, {0})));
+    EXPECT_FALSE(replica_1_is_ready(state)) << "reported again";
     EXPECT_TRUE(replica_1_is_ready(next_state(state, agreeing(0, 4)))) << "it answered";
     state = next_state(hearing(), doubting(0, 1, seconds(9)));
     state = next_state(state, agreeing(2, 1, seconds(5)));
-    state = next_state(state, telling(0, 2, found(seconds(1), {2}, {0})));
+    state = next_state(state, reporting(0, 2, found(seconds(1), {2}, {0})));
     EXPECT_TRUE(replica_1_is_ready(state))
         << "what another agent ended meanwhile does not come back";
 }
@@ -149,7 +149,8 @@ TEST(PeersDoubt, EndsWhenThePeerFallsSilent) {
     EXPECT_FALSE(replica_1_is_ready(later(state, Span{believed.us - 1})));
     EXPECT_TRUE(replica_1_is_ready(later(state, believed)));
     const State again = next_state(later(state, seconds(100)), doubting(0, 2, seconds(100)));
-    EXPECT_FALSE(replica_1_is_ready(later(again, Span{believed.us - 1}))) << "told again, it lasts";
+    EXPECT_FALSE(replica_1_is_ready(later(again, Span{believed.us - 1})))
+        << "reported again, it lasts";
 }
 
 TEST(PeersDoubt, IsNoOlderForAClockThatJumpedWhenItIsReportedAgain) {
@@ -184,9 +185,9 @@ TEST(PeersDoubt, OutlivesALifeOfThisAgent) {
 
 TEST(PeersDoubt, OfAnotherEpochLineageOrMemberIsNone) {
     const auto ready_after = [](const auto& change) {
-        PeerReported told = doubting(0, 1);
-        change(told.report);
-        return replica_1_is_ready(next_state(hearing(), told));
+        PeerReported reported = doubting(0, 1);
+        change(reported.report);
+        return replica_1_is_ready(next_state(hearing(), reported));
     };
     EXPECT_FALSE(ready_after([](PeerReport&) {}));
     EXPECT_TRUE(ready_after([](PeerReport& r) { r.content->epoch = Epoch{1}; }));
@@ -196,12 +197,12 @@ TEST(PeersDoubt, OfAnotherEpochLineageOrMemberIsNone) {
 
 TEST(OwnFinding, NamesTheMembersThatWereCompared) {
     const State all = having_compared(hearing(), {7, 7, 7});
-    const auto told = own_finding(all, all.now + seconds(4));
-    ASSERT_TRUE(told);
-    EXPECT_EQ(told->agreed, found({}, {}, {0, 1, 2}).agreed);
-    EXPECT_TRUE(told->doubted.empty());
-    EXPECT_EQ(told->age, seconds(4));
-    EXPECT_EQ(told->epoch, Epoch{2});
+    const auto reported = own_finding(all, all.now + seconds(4));
+    ASSERT_TRUE(reported);
+    EXPECT_EQ(reported->agreed, found({}, {}, {0, 1, 2}).agreed);
+    EXPECT_TRUE(reported->doubted.empty());
+    EXPECT_EQ(reported->age, seconds(4));
+    EXPECT_EQ(reported->epoch, Epoch{2});
     const State one = having_compared(hearing(), {7, 8, 7});
     const auto minority = own_finding(one, one.now);
     ASSERT_TRUE(minority);
@@ -210,7 +211,8 @@ TEST(OwnFinding, NamesTheMembersThatWereCompared) {
     const State two = having_compared(hearing(), {7, 8});
     const auto undecided = own_finding(two, two.now);
     ASSERT_TRUE(undecided);
-    EXPECT_EQ(undecided->doubted, found({}, {0, 1}, {}).doubted) << "nobody can say who is right";
+    EXPECT_EQ(undecided->doubted, found({}, {0, 1}, {}).doubted)
+        << "no majority shows which member is right";
     EXPECT_TRUE(undecided->agreed.empty());
 }
 
@@ -225,7 +227,7 @@ TEST(OwnFinding, StillDoubtsAMemberThatDidNotAnswerSince) {
     EXPECT_FALSE(state.facts.diverged.contains(test::member_id(3))) << "it is accused no more";
     const State again = having_compared(state, {7, 9, 7, silent});
     EXPECT_EQ(own_finding(again, again.now)->doubted, found({}, {1, 3}, {}).doubted);
-    const State agreed = next_state(state, telling(2, 1, found({}, {}, {0, 3})));
+    const State agreed = next_state(state, reporting(2, 1, found({}, {}, {0, 3})));
     EXPECT_EQ(own_finding(agreed, agreed.now)->doubted, found({}, {1}, {}).doubted)
         << "another agent found that it agrees";
     const State all = having_compared(state, {7, 7, 7, 7});
@@ -248,11 +250,11 @@ TEST(OwnFinding, ADoubtIsNoOlderThanTheSleepAfterIt) {
     EXPECT_EQ(own_finding(state, awake)->age, Span{}) << "it has not taken an event since";
     state.wake_at.reset();
     state.facts.slept_at = awake;
-    const auto told = own_finding(state, awake + seconds(2));
-    ASSERT_TRUE(told);
-    EXPECT_EQ(told->age, seconds(2));
-    EXPECT_EQ(told->doubted, found({}, {1}, {}).doubted);
-    EXPECT_TRUE(told->agreed.empty()) << "another may have been doubted meanwhile";
+    const auto reported = own_finding(state, awake + seconds(2));
+    ASSERT_TRUE(reported);
+    EXPECT_EQ(reported->age, seconds(2));
+    EXPECT_EQ(reported->doubted, found({}, {1}, {}).doubted);
+    EXPECT_TRUE(reported->agreed.empty()) << "another may have been doubted meanwhile";
     State equal = having_compared(hearing(), {7, 7, 7});
     equal.facts.slept_at = awake;
     EXPECT_EQ(own_finding(equal, awake)->age, hours(1)) << "it may have slept";
@@ -295,14 +297,18 @@ TEST(OwnFinding, IsNotKeptWhereAgentsSendNoReports) {
 }
 
 TEST(WithoutGrowth, AComparisonThatFoundTheSameIsNoNews) {
-    const auto without = [](const PeerReported& told) { return without_growth(told.report); };
+    const auto without = [](const PeerReported& reported) {
+        return without_growth(reported.report);
+    };
     EXPECT_EQ(without(agreeing(0, 1, seconds(1))), without(agreeing(0, 2, seconds(2))));
     EXPECT_NE(without(agreeing(0, 1)), without(doubting(0, 1)));
 }
 
 // Another agent may have ended the doubt in between, for the agents that got its report.
 TEST(WithoutGrowth, AComparisonThatFindsTheSameDoubtAgainIsNews) {
-    const auto without = [](const PeerReported& told) { return without_growth(told.report); };
+    const auto without = [](const PeerReported& reported) {
+        return without_growth(reported.report);
+    };
     EXPECT_NE(without(doubting(0, 1, seconds(1))), without(doubting(0, 2, seconds(2))));
     PeerReported later = doubting(0, 1, seconds(1));
     later.report.content->age = seconds(9);

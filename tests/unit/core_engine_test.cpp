@@ -18,19 +18,19 @@ class World final : public JournalPort, public OutboxPort, public ClockPort {
         for (const Record& record : records)
             line += " " + std::to_string(record.event.seq.value) + "@" +
                     std::to_string((record.event.at - test::now).us / 1'000'000);
-        told.push_back(line);
+        calls.push_back(line);
         return answer;
     }
     void release(std::span<const Command> commands) override {
         for (const Command& command : commands)
             if (!std::holds_alternative<WakeAt>(command.body))
-                told.push_back(name_of(command.body));
+                calls.push_back(name_of(command.body));
     }
     Instant now() override { return time; }
 
     Durable answer = Durable::yes;
     Instant time = test::now + seconds(1);
-    std::vector<std::string> told;
+    std::vector<std::string> calls;
 };
 
 State fresh() {
@@ -50,24 +50,24 @@ class EngineTest : public testing::Test {
                   }}};
 };
 
-using Told = std::vector<std::string>;
+using Calls = std::vector<std::string>;
 
 TEST_F(EngineTest, ACommandIsReleasedAfterItsRecordIsDurable) {
     EXPECT_EQ(take({EtcdExited{}}), Durable::yes);
-    const Told expected = {"commit 11@1", "ReleaseAuthority", "ExamineDisk", "ProbeReplicas"};
-    EXPECT_EQ(world.told, expected);
+    const Calls expected = {"commit 11@1", "ReleaseAuthority", "ExamineDisk", "ProbeReplicas"};
+    EXPECT_EQ(world.calls, expected);
 }
 
 TEST_F(EngineTest, NothingHappensWhenTheJournalRefuses) {
     world.answer = Durable::no;
     EXPECT_EQ(take({EtcdExited{}}), Durable::no);
-    EXPECT_EQ(world.told, (Told{"commit 11@1"}));
+    EXPECT_EQ(world.calls, (Calls{"commit 11@1"}));
     EXPECT_EQ(engine.state(), fresh());
 }
 
 TEST_F(EngineTest, WhatWaitsTogetherIsOneCommitInItsOrder) {
     EXPECT_EQ(take({EtcdExited{}, TimerFired{}, StopRequested{}}), Durable::yes);
-    EXPECT_EQ(world.told.front(), "commit 11@1 12@1 13@1");
+    EXPECT_EQ(world.calls.front(), "commit 11@1 12@1 13@1");
     EXPECT_EQ(engine.state().seq, EventSeq{13});
     EXPECT_TRUE(engine.state().facts.stop_requested);
 }
@@ -76,7 +76,7 @@ TEST_F(EngineTest, TimeNeverRunsBackwards) {
     EXPECT_EQ(take({TimerFired{}}), Durable::yes);
     world.time = test::now - hours(1);
     EXPECT_EQ(take({TimerFired{}}), Durable::yes);
-    EXPECT_EQ(world.told.back(), "commit 12@1");
+    EXPECT_EQ(world.calls.back(), "commit 12@1");
 }
 
 TEST_F(EngineTest, TheStateIsWhatTheSameStepsMake) {

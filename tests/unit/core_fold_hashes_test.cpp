@@ -118,7 +118,7 @@ TEST(FoldHashes, OfVotersThatAgreedAreAskedForAtOnceWhenTheyAreOthers) {
         << "an answer that did not come is waited for at its pace";
 }
 
-TEST(FoldHashes, OutliveAListThatIsSecondToTellOfTheVoters) {
+TEST(FoldHashes, OutliveAListThatIsSecondToNameTheVoters) {
     State state = hashed(1, 2, 3);
     state.facts.own_list = test::list_of(4);
     state.facts.list = test::list_of(3);
@@ -126,7 +126,7 @@ TEST(FoldHashes, OutliveAListThatIsSecondToTellOfTheVoters) {
               after(state, MembersSeen{test::list_of(3)}).facts.judged.verdict);
     const State other = after(state, MembersSeen{test::list_of(2)});
     EXPECT_EQ(HashVerdict::none, other.facts.judged.verdict) << "these are others";
-    EXPECT_EQ(Instant{}, other.facts.hashes_at) << "who was in doubt is compared again at once";
+    EXPECT_EQ(Instant{}, other.facts.hashes_at) << "a doubted member is compared again at once";
     std::swap(state.facts.own_list, state.facts.list);
     const CommandId id = pending(state, ListMembers{});
     EXPECT_EQ(HashVerdict::undecided,

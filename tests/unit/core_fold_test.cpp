@@ -27,7 +27,7 @@ TEST(Fold, AfterASleepWhatWasKnownIsNoEvidenceUntilAllWereAskedAgain) {
     State slept = after(state, TimerFired{});
     EXPECT_FALSE(list_is_evidence(slept));
     slept.facts.list_current = true;  // read again at once
-    EXPECT_FALSE(list_is_evidence(slept)) << "who is alive is not known yet";
+    EXPECT_FALSE(list_is_evidence(slept)) << "which members are alive is not known yet";
     slept.now = slept.now + late * 2;
     EXPECT_TRUE(list_is_evidence(slept));
 }
@@ -50,7 +50,7 @@ TEST(FoldExit, ForgetsTheDiskAndWhatItsEtcdServedButNotTheMembers) {
     const State ended = after(state, EtcdExited{{ExitClass::killed, 0, 9, ""}});
     EXPECT_FALSE(ended.facts.etcd_running);
     EXPECT_EQ(std::nullopt, ended.facts.disk);
-    EXPECT_EQ(test::list_of(3), ended.facts.own_list) << "it is told anew only when it changes";
+    EXPECT_EQ(test::list_of(3), ended.facts.own_list) << "it is posted again only when it changes";
     EXPECT_FALSE(ended.facts.list_current);
     EXPECT_EQ(1U, ended.facts.exits);
     EXPECT_FALSE(serves(ended.facts, Ordinal{0}));
@@ -325,7 +325,7 @@ TEST(Probes, OfAReplicaThatIsNoLongerProbedAreForgotten) {
     state.probed = {Ordinal{0}};
     forget_unprobed(state);
     EXPECT_FALSE(state.facts.probes.contains(Ordinal{4}));
-    EXPECT_EQ(state.facts.none_serves_since, Instant{5}) << "nobody serves any more";
+    EXPECT_EQ(state.facts.none_serves_since, Instant{5}) << "no member serves any more";
 }
 
 }  // namespace

@@ -118,7 +118,7 @@ TEST(Look, E03WhetherAParkedVolumeIsStillInUse) {
     EXPECT_EQ(Wanted{E03}, looks(later()));
     EXPECT_LE(test::wakes_at(state), later().now);
 }
-TEST(Look, E04WhomToProbeWhenThatChanged) {
+TEST(Look, E04ProbeTargetsWhenTheyChanged) {
     State state = content_with_what_it_knows();
     state.facts.desired->replicas = 4;
     EXPECT_EQ(Wanted{E04}, looks(state));

@@ -106,7 +106,7 @@ const Case cases[] = {
     {"N13_stray_voter_goes",               N13, remove,  no_replica.value, view(3, "*0 V1 V2 V?f")},
     {"N12_stray_voter_that_started_stays", N12, wait,    0, view(3, "*0 V1 V2 V?")},
     {"N12_a_quiet_voter_is_waited_for",    N12, wait,    0, view(3, "*0 V1 V2q")},
-    {"N12_nobody_asks_yet",                N12, wait,    0, view(3, "*0 V1")},
+    {"N12_no_request_yet",                N12, wait,    0, view(3, "*0 V1")},
     {"N12_an_undesired_one_asks",          N12, wait,    0, view(3, "*0 V1", {.asking = {Ordinal{3}}})},
     {"N12_a_listed_one_is_not_added",      N12, wait,    0, view(4, "*0 V1 V2", {.asking = {Ordinal{2}}})},
 };

@@ -29,7 +29,7 @@ TEST(Readiness, EndsWhereTheOwnContentIsSuspect) {
     EXPECT_FALSE(ready(state)) << "a majority holds other content";
     state = test::state();
     state.facts.judged.verdict = HashVerdict::undecided;
-    EXPECT_FALSE(ready(state)) << "nobody can say who is right";
+    EXPECT_FALSE(ready(state)) << "no majority shows which member is right";
     state = test::state();
     state.facts.probes[Ordinal{2}].status.accused = {test::member_id(0)};
     EXPECT_FALSE(ready(state)) << "etcd accuses it";
@@ -65,7 +65,7 @@ TEST(AwaitsPeers, AReadyReplicaDoesNot) {
 
 TEST(AwaitsPeers, UntilThoseUpToItAreAQuorum) {
     State state = test::state(0);
-    EXPECT_FALSE(waits(state)) << "others serve: whoever is below them was made";
+    EXPECT_FALSE(waits(state)) << "others serve: every replica below them was made";
     state.facts.probes.clear();
     EXPECT_TRUE(waits(state));
     state.facts.etcd_running = false;

@@ -130,13 +130,13 @@ TEST(OwnTruth, RecordsIdsAndHighWaterAndThatTheClusterIsFormed) {
     record.replicas[Ordinal{0}].high_water = {};
     record.replicas[Ordinal{0}].surviving = LogPosition{Term{1}, LogIndex{1}};
     EXPECT_TRUE(own_entry_is_outdated(state));
-    const ClusterRecord told = with_own_state(state);
-    EXPECT_EQ(RecordStage::formed, told.stage);
-    EXPECT_EQ(ClusterId{9}, told.cluster_id);
-    EXPECT_EQ(test::member_id(0), entry(told).member_id);
-    EXPECT_EQ((LogPosition{Term{3}, LogIndex{500}}), entry(told).high_water);
-    EXPECT_EQ(std::nullopt, entry(told).surviving);
-    state.facts.record = told;
+    const ClusterRecord updated = with_own_state(state);
+    EXPECT_EQ(RecordStage::formed, updated.stage);
+    EXPECT_EQ(ClusterId{9}, updated.cluster_id);
+    EXPECT_EQ(test::member_id(0), entry(updated).member_id);
+    EXPECT_EQ((LogPosition{Term{3}, LogIndex{500}}), entry(updated).high_water);
+    EXPECT_EQ(std::nullopt, entry(updated).surviving);
+    state.facts.record = updated;
     EXPECT_FALSE(own_entry_is_outdated(state)) << "once is enough";
 }
 

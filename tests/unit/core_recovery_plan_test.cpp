@@ -82,7 +82,7 @@ TEST(RecoveryPlan, AFounderWhoseStampWasNeverConfirmedHoldsNothing) {
     entry(record, 0).nonce = Nonce{70};
     entry(record, 0).surviving = at(1, 3);
     EXPECT_FALSE(plan_recovery(record)->may_lose);
-    EXPECT_EQ(LogIndex{}, plan_recovery(record)->bump) << "no revision was ever told";
+    EXPECT_EQ(LogIndex{}, plan_recovery(record)->bump) << "no revision was ever recorded";
     entry(record, 2).nonce_next = Nonce{72};
     EXPECT_FALSE(plan_recovery(record)->may_lose) << "announced is not started";
     entry(record, 2).nonce = Nonce{72};
@@ -113,7 +113,7 @@ TEST(RecoveryPlan, TheRevisionIsRaisedBeyondWhatASurvivorSawOfTheLost) {
     entry(record, 1).seen = LogIndex{950};
     const auto plan = plan_recovery(record);
     EXPECT_EQ(before->bump.value + 50, plan->bump.value);
-    EXPECT_TRUE(plan->may_lose) << "entries up to 950 were committed, and nobody has them";
+    EXPECT_TRUE(plan->may_lose) << "entries up to 950 were committed, and no survivor has them";
 }
 
 TEST(RecoveryPlan, ABestSurvivorBeyondTheDesiredReplicasIsNoChoice) {

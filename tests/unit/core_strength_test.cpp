@@ -37,7 +37,7 @@ TEST(Content, OfVotersIsKnownByAMajorityOfHashes) {
     state.facts.judged = {};
     state.facts.list = test::list_of(1);
     EXPECT_EQ(Strength::quorum_confirmed, strength(state, Subject::content))
-        << "the only voter differs from nobody";
+        << "the only voter has no peer to differ from";
 }
 
 TEST(Content, OfALearnerIsKnownWhenItWasComparedWithItsLeader) {
@@ -134,7 +134,7 @@ TEST(Invariant, ACommandThatKnowsTooLittleIsFound) {
     const auto found = violations(state, decision, counts);
     ASSERT_EQ(1U, found.size());
     EXPECT_EQ("S12", found[0].id);
-    EXPECT_EQ("DisarmCorrupt: needs to know the members linearizable, and knows it cached",
+    EXPECT_EQ("DisarmCorrupt: evidence for the members must be linearizable, but is cached",
               found[0].what);
     EXPECT_EQ(1U, counts.evidence);
 }

@@ -86,7 +86,7 @@ TEST(VersionGate, NewerDataNamesTheReleaseAndTheEnabledWayBack_U02) {
     EXPECT_FALSE(says(swapped(etcd_3_5, etcd_3_4), "downgrade enable")) << "3.5 has none";
 }
 
-TEST(VersionGate, TheDatabaseAloneTellsThatDataIsNewer_U02) {
+TEST(VersionGate, TheDatabaseAloneShowsThatDataIsNewer_U02) {
     VersionCase input = swapped(etcd_3_6, etcd_3_5);
     input.cluster_version = Version{3, 5, 0};  // lowered, but not yet in the database
     EXPECT_EQ("U02", closed_by(input));

@@ -59,7 +59,7 @@ class Replay : public testing::Test {
         journal_.records.erase(journal_.records.begin() + static_cast<std::ptrdiff_t>(seq) - 1);
     }
 
-    // "ok 12", or the first event that differs: "3: the decision is another one".
+    // "ok 12", or the first event that differs: "3: the decision differs".
     std::string Verdict() {
         const replay::Verdict verdict = replay::replay(journal_);
         if (!verdict.divergence) return "ok " + std::to_string(verdict.events);
@@ -71,7 +71,7 @@ class Replay : public testing::Test {
 };
 
 // The first event with a decision that contains something.
-std::uint64_t Telling(const test::MemoryJournal& journal) {
+std::uint64_t SeqOfDecision(const test::MemoryJournal& journal) {
     for (const auto& record : journal.records)
         if (record.entry.decision.size() > 20) return record.seq.value;
     return 0;
@@ -94,11 +94,11 @@ TEST_F(Replay, ItBeginsAtTheSnapshot) {
 
 TEST_F(Replay, EveryFlippedByteOfADecisionIsLocated) {
     Live(10);
-    const std::uint64_t seq = Telling(journal_);
+    const std::uint64_t seq = SeqOfDecision(journal_);
     const std::string whole = Entry(seq).decision;
     for (std::size_t at = 0; at < whole.size(); ++at) {
         Entry(seq).decision[at] = static_cast<char>(whole[at] ^ 1);
-        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the decision is another one") << at;
+        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the decision differs") << at;
         Entry(seq).decision = whole;
     }
 }
@@ -108,7 +108,7 @@ TEST_F(Replay, EveryOtherDigestIsLocated) {
     Live(10);
     for (const auto& [seq, entry] : journal_.records) {
         Entry(seq.value).digest ^= 1;
-        EXPECT_EQ(Verdict(), std::to_string(seq.value) + ": the state after it is another one");
+        EXPECT_EQ(Verdict(), std::to_string(seq.value) + ": the resulting state differs");
         Entry(seq.value).digest ^= 1;
     }
 }
@@ -119,11 +119,11 @@ TEST_F(Replay, OfSomeMistakesTheFirstIsReported) {
         const test::MemoryJournal whole = journal_;
         Entry(seq).digest ^= 1;
         Entry(seq + 1).decision += "x";
-        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the state after it is another one");
+        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the resulting state differs");
         Entry(seq + 1).event = "\xff";
-        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the state after it is another one");
+        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the resulting state differs");
         Drop(seq + 1);
-        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the state after it is another one");
+        EXPECT_EQ(Verdict(), std::to_string(seq) + ": the resulting state differs");
         Entry(seq).digest ^= 1;
         EXPECT_EQ(Verdict(), std::to_string(seq + 1) + ": the record is missing or out of place");
         journal_ = whole;
@@ -175,7 +175,8 @@ TEST_F(Replay, ASnapshotOfAnotherEventIsNoBeginning) {
     } moved;
     moved.moved = whole.snapshot();
     moved.moved->at.value += 1;
-    EXPECT_EQ(replay::replay(moved).divergence.value().what, "the snapshot is of another event");
+    EXPECT_EQ(replay::replay(moved).divergence.value().what,
+              "the snapshot belongs to another event");
     moved.moved->bytes = "\xff";
     EXPECT_EQ(replay::replay(moved).divergence.value().what, "the snapshot cannot be read");
 }
@@ -189,7 +190,7 @@ TEST_F(Replay, ASourceThatEndsEarlyDoesNotAgree) {
 
 TEST_F(Replay, BothDecisionsArePrinted) {
     Live(10);
-    const std::uint64_t seq = Telling(journal_);
+    const std::uint64_t seq = SeqOfDecision(journal_);
     Entry(seq).decision = wire::encode(Decision{});
     const replay::Divergence divergence = replay::replay(journal_).divergence.value();
     EXPECT_EQ(divergence.expected, "nothing decided");
@@ -204,7 +205,7 @@ class ReplayOfTwoReleases : public Replay {
     void SetUp() override {
         Live(10);
         Entry(1).release = "0.1.0 a";
-        changed_ = Telling(journal_);
+        changed_ = SeqOfDecision(journal_);
         Entry(changed_).decision = wire::encode(Decision{});
         taken_over_ = journal_.records.size() + 1;
         const std::string state = wire::encode(journal_.state);
@@ -265,7 +266,7 @@ TEST_F(Replay, TheTimelinePrintsWhatWhyAndWhatForInOrder) {
 
 TEST(Timeline, ARecordThatCannotBeReadStandsInItsPlace) {
     EXPECT_EQ(replay::Timeline{}.add(EventSeq{7}, "\xff"),
-              "#7 cannot be read: these bytes are no journal entry\n");
+              "#7 cannot be read: these bytes are not a valid journal entry\n");
 }
 
 TEST(Timeline, TimeBeforeTheEpochIsTimeToo) {

@@ -145,7 +145,7 @@ TEST(WireEntry, WhatIsNoneIsAnError) {
              std::string("\x0a\x81\x80\x80\x80\020e"),  // a length beyond 32 bits
          })
         EXPECT_EQ(std::get<wire::WireError>(wire::view_entry(bytes)).what,
-                  "these bytes are no journal entry")
+                  "these bytes are not a valid journal entry")
             << Hex(bytes);
 }
 

@@ -29,7 +29,7 @@ Exit say(const CLI::App& app, const CLI::ParseError& error) {
     if (!verbs.empty() && !left.empty() && !left.front().starts_with("-"))
         line = "there is no verb \"" + left.front() + "\"; the nearest is \"" +
                host::nearest(left.front(), verbs) + "\"";
-    return fail(Exit::usage, line + "; " + command + " --help lists what there is");
+    return fail(Exit::usage, line + "; " + command + " --help lists the choices");
 }
 
 }  // namespace

@@ -127,8 +127,8 @@ Json cluster_status(const local::Layout& layout) {
 }
 
 bool trusts_others(const Json& self, std::vector<std::string> trusted) {
-    const Json told = self.value("etcd_trusts", Json::array());
-    auto own = told.get<std::vector<std::string>>();
+    const Json reported = self.value("etcd_trusts", Json::array());
+    auto own = reported.get<std::vector<std::string>>();
     if (own.empty()) return false;
     std::sort(own.begin(), own.end());
     std::sort(trusted.begin(), trusted.end());

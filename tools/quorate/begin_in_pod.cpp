@@ -49,12 +49,12 @@ bool others_keep_their_data(Store& store) {
 }  // namespace
 
 std::optional<ClusterRecord> await_record(Store& store) {
-    for (std::string told;;) {
+    for (std::string last_printed;;) {
         auto record = store.record();
         if (record) return *record;
         const std::string line = text_of(record.error());
-        if (line != told) warn(line + "; asking again");
-        told = line;
+        if (line != last_printed) warn(line + "; asking again");
+        last_printed = line;
         std::this_thread::sleep_for(look_again);  // no event says that the API server is back
     }
 }

@@ -54,9 +54,8 @@ const char* name_of(pki::Stage stage) {
 }
 
 std::string for_clients_of(const fs::path& dir) {
-    return "clients that hold copies need now:\n"
-           "  " +
-           (dir / "ca.crt").string() + "   both authorities\n  " + (dir / "client.crt").string() +
+    return "clients that use copies now need:\n  " + (dir / "ca.crt").string() +
+           "   both authorities\n  " + (dir / "client.crt").string() +
            " and client.key, or a certificate of their own that " + (dir / "ca.key").string() +
            " signs\nclients that read these files only when they start: restart them\n";
 }
@@ -163,7 +162,7 @@ Exit list(const CertificatesArguments& arguments) {
         std::cout << "clients need " << (dir / "ca.crt").string()
                   << " and a certificate with its key, such as client.crt and client.key\n";
     else if (stage == pki::Stage::next_is_trusted)
-        std::cout << "the authority is being replaced; go on with "
+        std::cout << "the authority is being replaced; continue with "
                   << rotation_of(layout, "--authority") << "\n";
     else
         std::cout << "the authority is being replaced; " << for_clients_of(dir)
@@ -195,7 +194,7 @@ Exit rotate(const CertificatesArguments& arguments) {
     for (const std::string& file : *renewed)
         std::cout << " " << file;
     std::cout << "\nnew connections use them; nothing restarts. Clients that hold copies of "
-                 "client.crt and client.key go on with these until they end"
+                 "client.crt and client.key can use them until they expire"
               << std::endl;
     return Exit::ok;
 }
@@ -206,19 +205,19 @@ void add_certificates(const Verb& program) {
     auto arguments = std::make_shared<CertificatesArguments>();
     const Verb verb =
         program.add_verb("certificates", "lists the certificates, or issues new ones");
-    const Verb listing = verb.add_verb("list", "purpose and expiry of each");
-    listing.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    const Verb listing = verb.add_verb("list", "lists the purpose and expiry of each certificate");
+    listing.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(listing, arguments->output);
     listing.runs([arguments] { return list(*arguments); });
-    const Verb rotating = verb.add_verb("rotate", "issues all certificates anew, with new keys");
+    const Verb rotating = verb.add_verb("rotate", "reissues all certificates with new keys");
     rotating.add_flag("--authority", arguments->authority,
-                      "replaces the authority that signs them, while members serve");
+                      "replaces the certificate authority while members keep serving");
     rotating
         .add_flag("--finish", arguments->finish,
-                  "with --authority: clients have the new files; ends the replacement")
+                  "with --authority: completes the replacement once clients have the new files")
         .needs("--authority");
-    rotating.add_option("--timeout", arguments->timeout, "of each step").show_default();
-    rotating.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    rotating.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
+    rotating.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     rotating.runs([arguments] { return rotate(*arguments); });
 }
 

@@ -75,7 +75,7 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
     if (!fs::is_directory(there, error))
         return refused("is not a directory; choose another with --dir", there);
     if (::access(there.c_str(), W_OK | X_OK) != 0)
-        return refused("may not be written by this user; choose another with --dir", there);
+        return refused("is not writable by this user; choose another with --dir", there);
     if (there != dir || fs::exists(layout.setup(), error) || former_addresses(layout)) return {};
     if (fs::exists(dir / "member", error))
         return refused("is the data directory of an etcd; choose another with --dir", dir);
@@ -83,7 +83,7 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
         if (ports_are_named) return {};
         return refused(
             "holds the volumes of a cluster, but neither they nor cluster/setup.json nor "
-            "client.env have its ports; name what it had: quorate up --dir " +
+            "client.env have its ports; specify the original values: quorate up --dir " +
                 dir.string() + " --port-base N --replicas N",
             dir);
     }
@@ -112,7 +112,7 @@ Result<void> check_ports_of(const Setup& setup, Ordinal ordinal) {
         if (const auto holder = holder_of_port(port))
             return refused("port " + std::to_string(port) + " of replica " +
                                std::to_string(ordinal.value) + " is in use by " + *holder +
-                               "; end it, or choose other ports with --port-base",
+                               "; stop it, or choose other ports with --port-base",
                            "--port-base " + std::to_string(setup.port_base));
     return {};
 }

@@ -14,7 +14,7 @@ Result<void> check_replicas(std::int64_t replicas);
 Result<void> check_port_base(std::int64_t base);
 
 // The directory does not exist, is empty, or has a cluster of quorate; and this user may write to
-// it. `ports_are_named`: on the command line, for volumes that do not tell them.
+// it. `ports_are_named`: on the command line, for volumes that do not record them.
 Result<void> check_directory(const local::Layout& layout, bool ports_are_named);
 
 // The ports of one replica, or of this many replicas, are free.

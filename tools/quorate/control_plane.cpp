@@ -61,14 +61,14 @@ Exit serve_control_plane(const ControlPlaneArguments& arguments) {
 void add_control_plane(const Verb& program) {
     auto arguments = std::make_shared<ControlPlaneArguments>();
     const Verb verb = program.add_verb(
-        "control-plane", "a control plane in a container beside the agent's; the chart does this");
+        "control-plane", "runs a control plane in a separate container; used by the chart");
     const Verb request =
         verb.add_verb("request", "asks the other container to run the control plane");
-    request.add_option("dir", arguments->dir, "that both containers have").required();
+    request.add_option("dir", arguments->dir, "directory shared by both containers").required();
     request.runs([arguments] { return request_control_plane(arguments->dir); });
     const Verb serve = verb.add_verb("serve", "runs COMMAND whenever the agent asks for it");
-    serve.add_option("dir", arguments->dir, "that both containers have").required();
-    serve.add_option("command", arguments->command, "the control plane; after --").required();
+    serve.add_option("dir", arguments->dir, "directory shared by both containers").required();
+    serve.add_option("command", arguments->command, "control plane command, after --").required();
     serve.runs([arguments] { return serve_control_plane(*arguments); });
 }
 

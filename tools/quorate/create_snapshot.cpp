@@ -26,7 +26,7 @@ void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments) {
     verb.add_option("--keep", arguments.keep,
                     "afterwards deletes what these rules do not keep, as prune does");
     verb.add_option("--encrypt-to", arguments.public_keys,
-                    "public key of age or SSH, more than once; needs the program age")
+                    "age or SSH public key to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
     add_output(verb, arguments.output);
 }

@@ -57,8 +57,8 @@ Exit down(const std::string& dir) {
 
 void add_down(const Verb& program) {
     auto dir = std::make_shared<std::string>(default_dir());
-    const Verb verb = program.add_verb("down", "stops all, keeps all data");
-    verb.add_option("--dir", *dir, "of the cluster").show_default();
+    const Verb verb = program.add_verb("down", "stops all replicas and keeps their data");
+    verb.add_option("--dir", *dir, "directory of the cluster").show_default();
     verb.runs([dir] { return down(*dir); });
 }
 

@@ -91,7 +91,7 @@ bool Drill::end(store::ObjectStore& store, const ChildExit how) {
         succeeded_at_ = now;
         trouble_.clear();
         if (auto noted = revisions::note_drill(store, snapshot_, now, how.last_line); !noted)
-            warn("the drill restored the backup, but this cannot be noted: " +
+            warn("the drill restored the backup, but the result cannot be saved: " +
                  text_of(noted.error()));
         return true;
     }

@@ -269,7 +269,7 @@ class Follower {
         return sent_;
     }
 
-    // Revisions alone do not tell: a restored cluster may be at any.
+    // Revisions alone prove nothing: a restored cluster may be at any.
     bool is_another_cluster() {
         const MemberStatus now = member_->client->status(ask_deadline);
         const revisions::Origin& before = tail_->snapshot().origin;
@@ -335,7 +335,7 @@ class Follower {
             warn(text_of(tail.error()));
             return false;
         }
-        std::cout << newest->snapshot.name << ": goes on from revision " << newest->revision.value
+        std::cout << newest->snapshot.name << ": continues from revision " << newest->revision.value
                   << "; every change after it follows" << std::endl;
         follow(std::move(*tail));
         return true;
@@ -436,7 +436,7 @@ class Follower {
     // Each trouble once, and its end.
     void report(const std::string& trouble) {
         if (trouble != trouble_)
-            warn(trouble.empty() ? "the backup goes on" : trouble + "; trying again");
+            warn(trouble.empty() ? "the backup continues" : trouble + "; trying again");
         trouble_ = trouble;
         write_report();
         if (trouble.empty()) return;
@@ -515,7 +515,7 @@ Exit follow(const FollowArguments& arguments) {
             return fail(Exit::usage, "--metrics: " + text_of(started.error()));
     const auto lock = lock_spool(place);
     if (!lock) {
-        warn(text_of(lock.error()) + "; a restart loses what waits for the store");
+        warn(text_of(lock.error()) + "; a restart loses changes not yet written to the store");
         place = scratch.path();
     }
     const Spool spool(place);
@@ -533,21 +533,21 @@ Exit follow(const FollowArguments& arguments) {
 
 void add_follow(const Verb& snapshot) {
     auto arguments = std::make_shared<FollowArguments>();
-    const Verb verb =
-        snapshot.add_verb("follow", "a continuous backup: writes every change within seconds");
+    const Verb verb = snapshot.add_verb(
+        "follow", "runs a continuous backup that saves every change within seconds");
     verb.add_option("store", arguments->store, store_help).required();
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.add_option("--endpoint", arguments->endpoint,
-                    "of any etcd instead, such as https://db:2379");
+                    "client URL of any etcd to use instead, such as https://db:2379");
     verb.add_option("--keys", arguments->keys,
-                    "for it: a directory with ca.crt, client.crt and client.key, or ca.key")
+                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
         .needs("--endpoint");
     verb.add_option("--schedule", arguments->schedule,
-                    "when it begins with a new snapshot: 6h after the last one, @daily, or "
-                    "\"0 3 * * *\" as in cron")
+                    "when to take a new snapshot: 6h after the last one, @daily, or \"0 3 * * *\" "
+                    "as in cron")
         .show_default();
     verb.add_option("--prove-every", arguments->prove_every,
-                    "compares the backup with the member after so long, by etcd's own hash")
+                    "how often to compare the backup's hash with the member's")
         .show_default();
     verb.add_option("--metrics", arguments->metrics,
                     "serves /metrics for Prometheus at this address, such as 127.0.0.1:2390");
@@ -555,15 +555,15 @@ void add_follow(const Verb& snapshot) {
     verb.add_option("--keep", arguments->keep,
                     "after each snapshot deletes what these rules do not keep, as prune does");
     verb.add_option("--spool", arguments->spool,
-                    "a directory for changes that wait for the store, also over a restart");
+                    "directory that buffers changes until they reach the store; survives restarts");
     verb.add_option("--encrypt-to", arguments->public_keys,
-                    "public key of age or SSH, more than once; needs the program age")
+                    "age or SSH public key to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
     verb.add_option("--drill", arguments->drill,
-                    "restores the newest snapshot, as verify does, after so long or at such times "
-                    "as --schedule names; needs room for the database twice")
+                    "when to test-restore the newest snapshot, in the format of --schedule; needs "
+                    "room for the database twice")
         .excludes({"--encrypt-to"});
-    verb.add_option("--etcd", arguments->etcd, "for --drill; default: etcd from PATH")
+    verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: etcd from PATH")
         .needs("--drill");
     verb.runs([arguments] { return follow(*arguments); });
 }

@@ -86,7 +86,7 @@ Result<revisions::Point> fetch_best(store::ObjectStore& store, revisions::Listed
         if (why.kind != FailureKind::refused || lacks_key || !source.name.empty() ||
             !leave_out(listed, why.where))
             return tl::unexpected(why);
-        warn(text_of(why) + "; goes on without it");
+        warn(text_of(why) + "; continues without it");
     }
 }
 
@@ -137,12 +137,14 @@ Result<Bytes> check_file(const fs::path& file, const fs::path& private_key) {
 }  // namespace
 
 void add_moment(const Verb& verb, MomentArguments& arguments, const std::string& time_option) {
-    verb.add_option(time_option, arguments.time,
-                    "as it was at this time, by a continuous backup: 2026-12-22T14:03:00Z");
-    verb.add_option("--revision", arguments.revision, "as it was at this revision")
+    verb.add_option(
+        time_option, arguments.time,
+        "use the state at this time, such as 2026-12-22T14:03:00Z; needs a continuous backup");
+    verb.add_option("--revision", arguments.revision, "use the state at this revision")
         .excludes({time_option});
-    verb.add_option("--before-delete", arguments.deleted_key,
-                    "as it was before this key was deleted, such as /registry/secrets/default/a")
+    verb.add_option(
+            "--before-delete", arguments.deleted_key,
+            "use the state before this key was deleted, such as /registry/secrets/default/a")
         .excludes({time_option, "--revision"});
 }
 
@@ -159,7 +161,7 @@ Result<revisions::Moment> moment_of(const MomentArguments& arguments) {
     }
     if (!arguments.time) return moment;
     const auto time = parse_utc(*arguments.time);
-    if (!time) return refused("is no time in UTC such as 2026-12-22T14:03:00Z", *arguments.time);
+    if (!time) return refused("is not a time in UTC such as 2026-12-22T14:03:00Z", *arguments.time);
     if (*time > clock::wall()) return refused("is in the future", *arguments.time);
     moment.time = *time;
     return moment;
@@ -190,7 +192,7 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
     if (source.name.empty() && cluster != source.cluster &&
         std::any_of(all.begin(), all.end(),
                     [&](const revisions::Manifest& one) { return one.origin.lineage != cluster; }))
-        warn(source.place + ": has snapshots of several clusters; takes that of " + cluster.value);
+        warn(source.place + ": has snapshots of several clusters; using that of " + cluster.value);
     // A copy of a store may lack what was written last.
     for (const std::string& object : listed->unfinished)
         if (!all.empty() && object > all.back().name)

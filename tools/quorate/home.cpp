@@ -57,7 +57,7 @@ std::optional<pid_t> running_up(const local::Layout& layout) {
 Result<void> must_be_home(const local::Layout& layout) {
     std::error_code error;
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
-        return refused("there is no cluster of quorate; make one with quorate up" + in_dir(layout) +
+        return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                            ", or name another directory with --dir",
                        layout.root());
     return {};

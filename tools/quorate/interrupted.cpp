@@ -30,8 +30,8 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
         restore.go_on = "quorate scale " + std::to_string(plan.replicas) + dir;
         return restore;
     }
-    restore.reached = is_paused ? "while the cluster was paused; today's data is in place"
-                                : "before it changed anything; the cluster has today's data";
+    restore.reached = is_paused ? "while the cluster was paused; the current data is in place"
+                                : "before it changed anything; the cluster still has its data";
     restore.go_back = "quorate restore abort" + dir;
     return restore;
 }
@@ -63,8 +63,8 @@ std::optional<Interrupted> find_interrupted(const local::Layout& layout) {
 std::string render(const std::optional<Interrupted>& interrupted) {
     if (!interrupted) return "";
     const auto& [what, reached, go_on, go_back] = *interrupted;
-    return "interrupted: " + what + ", " + reached + "\nto go on with it: " + go_on +
-           (go_back.empty() ? "" : "\nto give it up: " + go_back) + "\n";
+    return "interrupted: " + what + ", " + reached + "\nto continue: " + go_on +
+           (go_back.empty() ? "" : "\nto abort: " + go_back) + "\n";
 }
 
 nlohmann::json json_of(const std::optional<Interrupted>& interrupted) {

@@ -64,7 +64,7 @@ Exit verify(const JournalArguments& arguments) {
 
 void add_journal(const Verb& program) {
     auto arguments = std::make_shared<JournalArguments>();
-    const Verb verb = program.add_verb("journal", "looks into a journal; agents may be running");
+    const Verb verb = program.add_verb("journal", "inspects a journal; agents may be running");
     const auto add = [&](const char* name, const char* meaning,
                          Exit (*act)(const JournalArguments&)) {
         const Verb part = verb.add_verb(name, meaning);
@@ -73,9 +73,10 @@ void add_journal(const Verb& program) {
         part.runs([arguments, act] { return act(*arguments); });
         return part;
     };
-    add("list", "one line a record", list).add_option("--from", arguments->from, "first event");
-    const Verb exporting = add("export", "makes one file of it", export_to);
-    exporting.add_option("file", arguments->file, "what to write; - is stdout").show_default();
+    add("list", "prints one line per record", list)
+        .add_option("--from", arguments->from, "first event");
+    const Verb exporting = add("export", "exports the journal to a single file", export_to);
+    exporting.add_option("file", arguments->file, "output file; - is stdout").show_default();
     exporting.add_option("--from", arguments->from, "first event that must be replayable");
     add("verify", "checksums, order, chain", verify);
 }

@@ -90,7 +90,7 @@ Live::~Live() {
         const std::lock_guard lock(mutex_);
         ending_ = true;
     }
-    ending_told_.notify_all();
+    ending_changed_.notify_all();
     drawer_.join();
     for (auto& [ordinal, one] : follows_) {
         one->client->stop_following();
@@ -102,7 +102,7 @@ Live::~Live() {
         put(line + "\n");
 }
 
-void Live::tell(const std::string& line) {
+void Live::print_line(const std::string& line) {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     const Instant at{std::chrono::duration_cast<std::chrono::microseconds>(now).count()};
     add(render_time(at) + " " + line);
@@ -166,7 +166,7 @@ void Live::draw_until_ended() {
             status = render_status(cluster_status(layout_), colour_ ? Colour::ansi : Colour::none);
         lock.lock();
         if (terminal_ && !ending_) put(frame(status));
-        ending_told_.wait_for(lock, frame_period, [this] { return ending_; });
+        ending_changed_.wait_for(lock, frame_period, [this] { return ending_; });
     }
 }
 

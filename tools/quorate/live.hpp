@@ -25,7 +25,7 @@ class Live {
     Live& operator=(const Live&) = delete;
     ~Live();  // ends its threads; the terminal is left as it was
 
-    void tell(const std::string& line);  // from any thread
+    void print_line(const std::string& line);  // from any thread
 
   private:
     struct Follow {
@@ -45,7 +45,7 @@ class Live {
     bool terminal_ = false;
     bool colour_ = false;
     std::mutex mutex_;
-    std::condition_variable ending_told_;
+    std::condition_variable ending_changed_;
     bool ending_ = false;
     std::deque<std::string> lines_;
     std::map<std::uint32_t, std::unique_ptr<Follow>> follows_;

@@ -54,13 +54,14 @@ Exit log(const LogArguments& arguments) {
 
 void add_log(const Verb& program) {
     auto arguments = std::make_shared<LogArguments>();
-    const Verb verb = program.add_verb("log", "what a replica's etcd wrote last");
-    verb.add_option("--last", arguments->last, "how many lines")
+    const Verb verb = program.add_verb("log", "prints the end of a replica's etcd log");
+    verb.add_option("--last", arguments->last, "number of lines to show")
         .in_range(1U, log_lines_max)
         .show_default();
-    verb.add_option("--replica", arguments->replica, "whose; in a pod, its own")
+    verb.add_option("--replica", arguments->replica,
+                    "replica number; in a pod, defaults to that pod's replica")
         .in_range(0U, limits::replicas_max - 1);
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return log(*arguments); });
 }
 

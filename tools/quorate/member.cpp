@@ -100,10 +100,10 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
                                       const fs::path& scratch) {
     constexpr Span deadline = minutes(10);  // a large log takes minutes on a slow disk
     const fs::path own = present(data / "etcd" / "member") ? data / "etcd" : data;
-    if (!present(own / "member")) return refused("holds no data of etcd", data);
+    if (!present(own / "member")) return refused("holds no etcd data", data);
     const auto busy = disk::db_in_use(own);
     if (!busy) return tl::unexpected(busy.error());
-    if (*busy) return refused("is used by an etcd that runs; name its --endpoint instead", data);
+    if (*busy) return refused("is used by a running etcd; name its --endpoint instead", data);
     const auto program = find_etcd(etcd);
     if (!program) return tl::unexpected(program.error());
     if (auto made = make_directory(scratch / "data"); !made) return tl::unexpected(made.error());

@@ -141,10 +141,10 @@ Json status_of_files(const Known& known) {
 Json last_decision(const std::vector<Json>& answers) {
     Json last;
     for (const Json& answer : answers) {
-        Json told = answer["view"]["last_decision"];
-        if (told.is_null()) continue;
-        told["replica"] = answer["self"]["ordinal"];
-        if (last.is_null() || last["at_us"] < told["at_us"]) last = told;
+        Json reported = answer["view"]["last_decision"];
+        if (reported.is_null()) continue;
+        reported["replica"] = answer["self"]["ordinal"];
+        if (last.is_null() || last["at_us"] < reported["at_us"]) last = reported;
     }
     return last;
 }
@@ -183,9 +183,9 @@ std::optional<Ordinal> authority_in(const std::vector<Json>& answers) {
     return seen;
 }
 
-Json merge(const Known& known, const std::vector<Json>& told) {
+Json merge(const Known& known, const std::vector<Json>& reported) {
     std::vector<Json> answers;
-    for (const Json& answer : told)
+    for (const Json& answer : reported)
         if (answer.contains("self") && answer.contains("view")) answers.push_back(answer);
     const Json* view = best_view(answers);
     if (view == nullptr) return status_of_files(known);

@@ -39,7 +39,7 @@ std::optional<Revision> served_before(const Received& received, const std::strin
 
 // With today's data.
 std::string how_to_give_up() {
-    return "give it up: kubectl annotate statefulset NAME " + std::string(restore_annotation) + "-";
+    return "abort it: kubectl annotate statefulset NAME " + std::string(restore_annotation) + "-";
 }
 
 Result<void> restore(const RestorePlace& place, const Received& received, Revision served) {

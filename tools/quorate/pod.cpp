@@ -56,7 +56,7 @@ void prepare_for_signals() {
 
 // The environment of the control plane: how it reaches etcd, and what it may know of this pod. It
 // gets none of the other variables.
-std::vector<std::string> environment_of(const vcluster::Config& told,
+std::vector<std::string> environment_of(const vcluster::Config& configured,
                                         const host::AgentConfig& agent) {
     const std::filesystem::path& pki = agent.places.pki;
     std::vector<std::string> environment{"QUORATE_ETCD_ENDPOINT=" + agent.network.own_client_url,
@@ -74,7 +74,7 @@ std::vector<std::string> environment_of(const vcluster::Config& told,
                                 "POD_IP",
                                 "KUBERNETES_SERVICE_HOST",
                                 "KUBERNETES_SERVICE_PORT"};
-    names.insert(told.control_plane_env.begin(), told.control_plane_env.end());
+    names.insert(configured.control_plane_env.begin(), configured.control_plane_env.end());
     for (const std::string& name : names)
         if (const char* value = std::getenv(name.c_str()))
             environment.push_back(name + "=" + value);
@@ -83,21 +83,21 @@ std::vector<std::string> environment_of(const vcluster::Config& told,
 
 // nullopt: none is wanted. The environment is added later.
 Result<std::optional<host::SideProgramSpec>> control_plane_of(
-    const vcluster::Config& told, const std::filesystem::path& file,
+    const vcluster::Config& configured, const std::filesystem::path& file,
     const std::vector<std::string>& given) {
-    if (!given.empty() && !told.control_plane.empty())
-        return refused(
-            "quorate.controlPlane.command: another command stands behind --; leave out one", file);
-    const std::vector<std::string>& command = given.empty() ? told.control_plane : given;
+    if (!given.empty() && !configured.control_plane.empty())
+        return refused("quorate.controlPlane.command: another command follows --; leave out one",
+                       file);
+    const std::vector<std::string>& command = given.empty() ? configured.control_plane : given;
     if (command.empty()) return std::optional<host::SideProgramSpec>();
     const auto program = program_in_image(command.front());
     if (!program) return tl::unexpected(program.error());
     host::SideProgramSpec spec;
     spec.program = *program;
     spec.arguments.assign(command.begin() + 1, command.end());
-    spec.grace = told.choices.control_plane_grace;
-    spec.backoff = {told.choices.policy.restart_backoff_min,
-                    told.choices.policy.restart_backoff_max};
+    spec.grace = configured.choices.control_plane_grace;
+    spec.backoff = {configured.choices.policy.restart_backoff_min,
+                    configured.choices.policy.restart_backoff_max};
     return std::optional(spec);
 }
 
@@ -122,7 +122,8 @@ Result<Pod> this_pod() {
         variable("QUORATE_SERVICE", "set it to the StatefulSet's serviceName, as the chart does");
     if (!service) return tl::unexpected(service.error());
     const auto replica = parse_replica_name(*name);
-    if (!replica) return refused(*name + " is no pod of a StatefulSet; run it in one", "POD_NAME");
+    if (!replica)
+        return refused(*name + " is not a pod of a StatefulSet; run it in one", "POD_NAME");
     if (replica->ordinal.value >= limits::replicas_max)
         return refused(*name + ": replica " + std::to_string(replica->ordinal.value) +
                            "; there are at most " + std::to_string(limits::replicas_max) +
@@ -150,23 +151,23 @@ std::vector<std::string> certificate_names(const Pod& pod) {
 Result<void> certificates(const kube::Client& client, const Pod& pod,
                           const host::CertificatesSpec& wanted,
                           const std::function<bool()>& in_vain) {
-    std::string told;
+    std::string last_printed;
     for (;;) {
         auto authority = kube::ensure_authority(client, pod.names, wanted.dir);
         if (authority) break;
         if (authority.error().kind == FailureKind::refused || in_vain()) return authority;
         // Without an authority nothing can be started, so nothing is lost by waiting.
         const std::string line = authority.error().where + ": " + authority.error().what;
-        if (line != told) std::fprintf(stderr, "quorate: %s; asking again\n", line.c_str());
-        told = line;
+        if (line != last_printed) std::fprintf(stderr, "quorate: %s; asking again\n", line.c_str());
+        last_printed = line;
         std::this_thread::sleep_for(ask_again);  // no event says that the API server is back
     }
     return wanted.renew();
 }
 
 // nullopt: nothing of it is to be migrated.
-Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& told) {
-    if (!told.migrates_deployed_etcd) return std::optional<DeployedEtcd>();
+Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& configured) {
+    if (!configured.migrates_deployed_etcd) return std::optional<DeployedEtcd>();
     const auto members =
         variable("QUORATE_DEPLOYED_ETCD", "set it to the URLs of its members, as the chart does");
     if (!members) return tl::unexpected(members.error());
@@ -196,18 +197,18 @@ void keep_secret(std::shared_ptr<const kube::Client> client, const kube::Names& 
 
 Exit run_agent_in_pod(const std::filesystem::path& config_file,
                       const std::vector<std::string>& command) {
-    const auto told = vcluster::read_config(config_file);
-    if (!told) return fail(Exit::usage, told.error());
-    if (told->store != vcluster::Store::embedded_etcd)
+    const auto configured = vcluster::read_config(config_file);
+    if (!configured) return fail(Exit::usage, configured.error());
+    if (configured->store != vcluster::Store::embedded_etcd)
         return fail(Exit::usage, "controlPlane.backingStore." +
-                                     std::string(vcluster::name_of(told->store)) +
+                                     std::string(vcluster::name_of(configured->store)) +
                                      " is on, so there is no etcd for Quorate to run in this pod; "
                                      "turn controlPlane.backingStore.etcd.embedded on instead");
-    const auto control_plane = control_plane_of(*told, config_file, command);
+    const auto control_plane = control_plane_of(*configured, config_file, command);
     if (!control_plane) return fail(Exit::usage, control_plane.error());
-    const auto deployed = deployed_etcd(*told);
+    const auto deployed = deployed_etcd(*configured);
     if (!deployed) return fail(Exit::usage, deployed.error());
-    for (const std::string& warning : told->warnings)
+    for (const std::string& warning : configured->warnings)
         warn(warning);
     const auto pod = this_pod();
     if (!pod) return fail(Exit::usage, pod.error());
@@ -230,19 +231,20 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.home = pod->names.space + "/" + pod->names.statefulset;
     config.places = host::places_in_pod(pod_data_dir, run, config.self);
     config.network = host::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
-    config.policy = told->choices.policy;
-    config.snapshot_count = told->choices.snapshot_count;
-    config.extra_arguments = told->choices.etcd_arguments;
-    config.journal_bytes_max = told->choices.journal_bytes_max.value;
-    config.desired_wait = told->choices.desired_wait;
+    config.policy = configured->choices.policy;
+    config.snapshot_count = configured->choices.snapshot_count;
+    config.extra_arguments = configured->choices.etcd_arguments;
+    config.journal_bytes_max = configured->choices.journal_bytes_max.value;
+    config.desired_wait = configured->choices.desired_wait;
     if (const auto size = host::size_of_volume(pod_data_dir)) {
         host::QuotaChoice quota = host::quota_for(*size, config.extra_arguments);
-        if (!quota.told.empty()) warn(quota.told);
+        if (!quota.warning.empty()) warn(quota.warning);
         config.extra_arguments.insert(config.extra_arguments.end(), quota.arguments.begin(),
                                       quota.arguments.end());
     }
     config.control_plane = *control_plane;
-    if (config.control_plane) config.control_plane->environment = environment_of(*told, config);
+    if (config.control_plane)
+        config.control_plane->environment = environment_of(*configured, config);
     config.certificates =
         host::certificates_of(config.places.pki, certificate_names(*pod), config.self);
     keep_secret(client, pod->names, config.places.pki, *config.certificates);
@@ -252,8 +254,8 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     const auto watch = [client, store, names = pod->names](Loop& loop) {
         return std::make_unique<kube::ObjectWatch>(loop, client, names, store);
     };
-    const char* told_uid = std::getenv("POD_UID");
-    const std::string uid = told_uid == nullptr ? "" : told_uid;
+    const char* given_uid = std::getenv("POD_UID");
+    const std::string uid = given_uid == nullptr ? "" : given_uid;
     auto events = std::make_shared<kube::Events>(client, pod->names, name, uid);
     // Needs the UID: another pod may have the same name by now.
     std::shared_ptr<kube::PodConditions> conditions;
@@ -262,7 +264,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
             client, kube::PodConditions::Pod{pod->names.space, name, uid});
     // Runs both at once, since they wait for different things: the API, the disk, a program.
     const auto prepare = [&](host::AgentConfig& agent) {
-        const auto asked = std::async(std::launch::async, find_etcd, told->etcd).share();
+        const auto asked = std::async(std::launch::async, find_etcd, configured->etcd).share();
         const auto ready = certificates(*client, *pod, *agent.certificates, [&asked] {
             return asked.wait_for(std::chrono::seconds(0)) == std::future_status::ready &&
                    !asked.get();
@@ -310,8 +312,8 @@ Result<std::filesystem::path> program_in_image(const std::string& name) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(program, none) || ::access(program.c_str(), X_OK) != 0)
         return refused(
-            "the control plane is no program of this image; it must hold quorate and the "
-            "control plane: tools/image --with FILE makes one",
+            "the control plane is not in this image; the image must hold quorate and the control "
+            "plane: tools/image --with FILE makes one",
             name);
     return program;
 }

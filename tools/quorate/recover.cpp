@@ -106,13 +106,14 @@ Exit apply(const RecoverArguments& arguments) {
 void add_recover(const Verb& program) {
     auto arguments = std::make_shared<RecoverArguments>();
     const Verb verb = program.add_verb("recover", "rebuilds a cluster that lost its quorum");
-    const Verb planned = verb.add_verb("plan", "what would be done and may be lost");
-    planned.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    const Verb planned =
+        verb.add_verb("plan", "shows what a rebuild would do and what may be lost");
+    planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(planned, arguments->output);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
-    applied.add_option("--dir", arguments->dir, "of the cluster").show_default();
-    applied.add_option("--token", arguments->token, "printed by plan").required();
+    applied.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.runs([arguments] { return apply(*arguments); });
 }
 

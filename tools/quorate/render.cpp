@@ -97,18 +97,18 @@ std::string render_set_aside(const Json& members) {
     std::string text;
     for (const Json& member : members) {
         // Only the member's own agent reports this, unless its release is older.
-        const auto told = member.find("set_aside");
-        if (told == member.end() || !told->is_object()) continue;
+        const auto reported = member.find("set_aside");
+        if (reported == member.end() || !reported->is_object()) continue;
         const std::string name = text_in(member, "name") + ": ";
         std::uint64_t bytes = 0;
-        for (const Json& one : (*told)["kept"])
+        for (const Json& one : (*reported)["kept"])
             bytes += one["bytes"].get<std::uint64_t>();
-        const std::size_t more = (*told)["kept"].size();
+        const std::size_t more = (*reported)["kept"].size();
         if (more > 0)
-            text += name + "former data is kept in " + text_in((*told)["kept"][0], "folder") +
+            text += name + "former data is kept in " + text_in((*reported)["kept"][0], "folder") +
                     (more > 1 ? " and " + std::to_string(more - 1) + " more" : "") + ", " +
                     render_size(bytes) + "; see quorate set-aside list\n";
-        for (const Json& one : (*told)["deleted"])
+        for (const Json& one : (*reported)["deleted"])
             text += name + "deleted the former data " + text_in(one, "folder") + ": " +
                     text_in(one, "because") + "\n";
     }
@@ -144,9 +144,9 @@ bool any_control_plane(const Json& members) {
 
 std::string render_control_plane(const Json& member) {
     if (!has_control_plane(member)) return "-";
-    const Json& told = member["control_plane"];
-    const auto exits = told["exits"].get<std::uint32_t>();
-    std::string text = told["running"] == true ? "runs" : "down";
+    const Json& reported = member["control_plane"];
+    const auto exits = reported["exits"].get<std::uint32_t>();
+    std::string text = reported["running"] == true ? "runs" : "down";
     if (exits > 0) text += ", " + std::to_string(exits) + (exits == 1 ? " exit" : " exits");
     return text;
 }

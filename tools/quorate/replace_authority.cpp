@@ -22,8 +22,8 @@ Exit restart_outdated(AuthorityPlace& place, const Authority& authority) {
         const std::string name = "replica " + std::to_string(next.value);
         if (std::find(restarted.begin(), restarted.end(), next) != restarted.end())
             return fail(Exit::failed, name +
-                                          " was restarted, and its etcd still trusts other "
-                                          "authorities than the newest ca.crt holds");
+                                          " was restarted, and its etcd still trusts authorities "
+                                          "that differ from the newest ca.crt");
         if (const Exit served = place.restart(next); served != Exit::ok) return served;
         restarted.push_back(next);
         std::cout << name << " serves again and trusts "

@@ -115,7 +115,7 @@ Exit apply(const RestoreArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone) return fail(Exit::refused, "another restore of this cluster runs");
+    if (!alone) return fail(Exit::refused, "another restore of this cluster is running");
     auto plan = read_restore_plan(layout);
     if (!plan) return fail(Exit::usage, plan.error());
     if (plan->token != arguments.token)
@@ -155,13 +155,14 @@ Exit abort(const RestoreArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone) return fail(Exit::refused, "the restore of this cluster still runs; end it first");
+    if (!alone)
+        return fail(Exit::refused, "the restore of this cluster is still running; stop it first");
     const auto plan = read_restore_plan(layout);
     if (!plan) return fail(Exit::usage, plan.error());
     if (is_half_begun(layout))
         return fail(Exit::refused,
-                    "today's data is set aside already; finish the restore: quorate restore apply "
-                    "--token " +
+                    "the previous data is set aside already; finish the restore: quorate restore "
+                    "apply --token " +
                         plan->token + in_dir(layout));
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
@@ -171,7 +172,7 @@ Exit abort(const RestoreArguments& arguments) {
         if (auto started = set_replicas(layout, plan->replicas); !started)
             return fail(Exit::failed, started.error());
     forget_restore_plan(layout);
-    std::cout << "the cluster goes on with today's data" << std::endl;
+    std::cout << "the cluster continues with its current data" << std::endl;
     return Exit::ok;
 }
 
@@ -189,28 +190,29 @@ Exit receive(const ReceiveArguments& arguments) {
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
-    const Verb verb = program.add_verb("restore", "takes a running cluster back to a snapshot");
+    const Verb verb = program.add_verb("restore", "restores a running cluster from a snapshot");
     const Verb planned = verb.add_verb("plan", "what would change");
-    planned.add_option("source", arguments->source.place, "a store, or the file of a snapshot")
+    planned.add_option("source", arguments->source.place, "snapshot store or snapshot file")
         .required();
-    planned.add_option("--snapshot", arguments->source.name, "in that store; default: the newest");
+    planned.add_option("--snapshot", arguments->source.name,
+                       "snapshot in the store; default: the newest");
     planned.add_option("--identity", arguments->source.private_key, identity_help);
     add_moment(planned, arguments->moment, "--to");
-    planned.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(planned, arguments->output);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
-    applied.add_option("--token", arguments->token, "printed by plan").required();
-    applied.add_option("--timeout", arguments->timeout, "of each wait").show_default();
-    applied.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
+    applied.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
+    applied.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     applied.runs([arguments] { return apply(*arguments); });
-    const Verb aborted = verb.add_verb("abort", "gives up one that was interrupted");
-    aborted.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    const Verb aborted = verb.add_verb("abort", "aborts an interrupted restore");
+    aborted.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     aborted.runs([arguments] { return abort(*arguments); });
     auto received = std::make_shared<ReceiveArguments>();
     const Verb receiving =
         verb.add_verb("receive", "in a pod: keeps the snapshot that kubectl quorate restore sends");
-    receiving.add_option("--token", received->token, "of the plan").required();
+    receiving.add_option("--token", received->token, "token of the plan").required();
     receiving.add_option("--served", received->served, "the newest revision that clients have seen")
         .required();
     receiving.runs([received] { return receive(*received); });

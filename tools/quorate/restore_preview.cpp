@@ -24,11 +24,11 @@ std::string render(const revisions::Comparison& changes) {
     for (const auto& [kind, of] : changes.by_kind)
         rows.push_back(
             {kind, std::to_string(of.lost), std::to_string(of.back), std::to_string(of.older)});
-    std::string text = rows.size() == 1
-                           ? "no object changes\n"
-                           : render_table(rows) +
-                                 "LOST were made since and go; BACK were deleted since and return; "
-                                 "OLDER were changed since and become what they were\n";
+    std::string text =
+        rows.size() == 1 ? "no object changes\n"
+                         : render_table(rows) +
+                               "LOST: created after the snapshot, will be deleted; BACK: deleted "
+                               "after it, will return; OLDER: changed after it, will be reverted\n";
     for (const std::string& key : changes.encrypted_by)
         text += "the API server needs its encryption key for this snapshot: " + key + "\n";
     for (const std::string& token : changes.k3s_tokens)
@@ -71,7 +71,8 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
         return tl::unexpected(fail(Exit::failed, no->text));
     if (!std::holds_alternative<Bytes>(today))
         return tl::unexpected(
-            fail(Exit::failed, member->origin.member + " gave no copy of today's data; try again"));
+            fail(Exit::failed,
+                 member->origin.member + " returned no copy of the current data; try again"));
     auto changes = revisions::compare_content(folder / "snapshot.db", folder / "today.db");
     if (!changes) return tl::unexpected(fail(Exit::failed, changes.error()));
     std::error_code ignored;
@@ -84,20 +85,20 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
 std::string render(const RestorePreview& preview, const std::string& apply) {
     const auto& [plan, content, changes, other, at, read, copied, takes] = preview;
     return (other.value.empty() ? std::string()
-                                : "This snapshot is of another cluster, " + other.value + ".\n") +
+                                : "This snapshot is from another cluster, " + other.value + ".\n") +
            "goes back to " + plan.name + (at == Instant{} ? "" : ", of " + utc_text(at)) +
            ": revision " + std::to_string(content.revision.value) + ", " +
            render_keys(content.keys) + "; " +
            (changes ? "the cluster is at revision " + std::to_string(plan.served.value) + "\n" +
                           render(*changes)
-                    : "no member serves, so it cannot be compared with today's data\n") +
-           "What is written until then is lost as well. Today's data is set aside on each volume.\n"
-           "No replica serves " +
+                    : "no member serves, so it cannot be compared with the current data\n") +
+           "Writes between now and the restore are lost as well. The current data is set aside on "
+           "each volume.\nNo replica serves " +
            (takes ? "for about " + in_seconds(takes->away) + ", and all of them after about " +
                         in_seconds(takes->whole)
                   : "meanwhile") +
-           ". Stop API servers before, and start them after it: they keep objects in memory.\n"
-           "To restore it: " +
+           ". Stop API servers before the restore and start them afterwards: they cache objects in "
+           "memory.\nTo restore it: " +
            apply + "\n";
 }
 

@@ -104,8 +104,8 @@ struct RestoredVolume::Parts {
         if (!done) return tl::unexpected(done.error());
         if (done->authentication_is_off)
             warn(
-                "etcd's authentication was on and is off now, because the agents are no user of "
-                "it; docs/operations.md#users-of-etcd says how to switch it on again");
+                "etcd's authentication was on and is off now, because the agents have no etcd "
+                "user; docs/operations.md#users-of-etcd says how to switch it on again");
         return {};
     }
 

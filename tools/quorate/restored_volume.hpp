@@ -26,7 +26,7 @@ struct Source {
 };
 
 inline constexpr const char* identity_help =
-    "file of the private key of age or SSH, for one that is encrypted";
+    "age or SSH private key file, for an encrypted snapshot";
 
 struct Fetched {
     std::string title;        // for people

@@ -103,7 +103,7 @@ Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t o
 Exit run(const std::string& dir, std::int64_t ordinal) {
     if (ordinal < 0 || ordinal >= limits::replicas_max)
         return fail(Exit::usage, "--ordinal: " + std::to_string(ordinal) +
-                                     " is no replica; there are 0 to " +
+                                     " is not a replica; the range is 0 to " +
                                      std::to_string(limits::replicas_max - 1));
     ::prctl(PR_SET_NAME, "quorate");  // it was started as /proc/self/exe
     const auto config = config_of(home_at(dir), static_cast<std::uint32_t>(ordinal));
@@ -123,8 +123,9 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
 void add_run(const Verb& program) {
     auto arguments = std::make_shared<RunArguments>();
     const Verb verb = program.add_verb("run", "runs one agent; quorate up and the chart do this");
-    verb.add_option("--dir", arguments->dir, "of the cluster, on one machine").show_default();
-    verb.add_option("--ordinal", arguments->ordinal, "which replica, on one machine");
+    verb.add_option("--dir", arguments->dir, "directory of the cluster (outside Kubernetes)")
+        .show_default();
+    verb.add_option("--ordinal", arguments->ordinal, "replica number (outside Kubernetes)");
     verb.add_option("--config", arguments->config, "vcluster.yaml; in a pod of a StatefulSet")
         .excludes({"--ordinal"});
     verb.add_option("command", arguments->command,
@@ -133,7 +134,7 @@ void add_run(const Verb& program) {
     verb.runs([arguments] {
         if (arguments->config) return run_in_pod(*arguments->config, arguments->command);
         if (arguments->ordinal) return run(arguments->dir, *arguments->ordinal);
-        return fail(Exit::usage, "run: wants --config FILE in a pod, or --ordinal K");
+        return fail(Exit::usage, "run: needs --config FILE in a pod, or --ordinal K");
     });
 }
 

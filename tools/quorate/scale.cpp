@@ -73,10 +73,10 @@ Exit scale(const ScaleArguments& arguments) {
 void add_scale(const Verb& program) {
     auto arguments = std::make_shared<ScaleArguments>();
     const Verb verb = program.add_verb("scale", "sets the desired replicas; 0 pauses");
-    verb.add_option("replicas", arguments->replicas, "0 to 9").required();
-    verb.add_flag("--wait", arguments->wait, "until the cluster is steady with that many");
-    verb.add_option("--timeout", arguments->timeout, "of --wait").show_default();
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    verb.add_option("replicas", arguments->replicas, "number of replicas, 0 to 9").required();
+    verb.add_flag("--wait", arguments->wait, "wait until the cluster is steady at the new size");
+    verb.add_option("--timeout", arguments->timeout, "timeout for --wait").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return scale(*arguments); });
 }
 

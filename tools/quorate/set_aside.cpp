@@ -181,19 +181,19 @@ Exit purge_kept(const SetAsideArguments& arguments) {
 
 void add_set_aside(const Verb& program) {
     auto arguments = std::make_shared<SetAsideArguments>();
-    const Verb verb = program.add_verb("set-aside", "former data that is kept for a person");
-    const Verb listed = verb.add_verb("list", "the copies: replica, time, reason and size");
-    const Verb purged = verb.add_verb("purge", "deletes it, while a quorum serves");
+    const Verb verb = program.add_verb("set-aside", "lists or deletes data that was set aside");
+    const Verb listed = verb.add_verb("list", "lists the copies: replica, time, reason and size");
+    const Verb purged = verb.add_verb("purge", "deletes set-aside data; needs a serving quorum");
     for (const Verb& one : {listed, purged}) {
-        one.add_option("--dir", arguments->dir, "of the cluster").show_default();
-        one.add_option("--replica", arguments->replica, "only of this one")
+        one.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+        one.add_option("--replica", arguments->replica, "show only this replica")
             .in_range(0U, limits::replicas_max - 1);
     }
     add_output(listed, arguments->output);
     listed.runs([arguments] { return list_kept(*arguments); });
-    purged.add_option("--older-than", arguments->older_than, "such as 7d");
+    purged.add_option("--older-than", arguments->older_than, "minimum age, such as 7d");
     purged.add_option("names", arguments->names, "folders, as list shows them");
-    purged.add_flag("--force", arguments->force, "named folders also while no quorum serves");
+    purged.add_flag("--force", arguments->force, "delete the named folders even without a quorum");
     purged.runs([arguments] { return purge_kept(*arguments); });
 }
 

@@ -31,9 +31,9 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
         return refused("is damaged (" + why + "); remove the file and run quorate up again", file);
     };
     const auto json = json_in(**content);
-    if (!json.is_object()) return damaged("it is no JSON object");
+    if (!json.is_object()) return damaged("it is not a JSON object");
     try {
-        if (json.at("format") != format) return refused("is of another release of quorate", file);
+        if (json.at("format") != format) return refused("is from another release of quorate", file);
         Setup setup;
         setup.etcd = json.at("etcd").get<std::string>();
         for (const auto& one : json.value("etcd_of", nlohmann::json::array()))

@@ -36,7 +36,7 @@ Exit simulate(std::vector<std::string> words) {
 }  // namespace
 
 void add_sim(const Verb& program) {
-    const Verb verb = program.add_verb("sim", "simulated lives of a cluster");
+    const Verb verb = program.add_verb("sim", "simulates a cluster under faults");
     verb.passes_on(simulate);
 }
 

@@ -259,7 +259,9 @@ Exit check(const SnapshotArguments& arguments) {
     });
     const auto gone = (*store)->remove(name);
     if (!took) return fail(Exit::failed, took.error());
-    if (read != name) return fail(Exit::failed, arguments.store + ": gave back other bytes");
+    if (read != name)
+        return fail(Exit::failed,
+                    arguments.store + ": the data read back differs from what was written");
     if (!gone)
         return fail(Exit::failed,
                     "snapshots can be written and read there, but not deleted, so prune "
@@ -281,22 +283,21 @@ Words named(const char* verb, const SnapshotArguments& arguments) {
 }  // namespace
 
 void add_snapshot(const Verb& program) {
-    const Verb verb = program.add_verb("snapshot", "copies of the whole store");
+    const Verb verb = program.add_verb("snapshot", "takes and manages snapshots of etcd");
     auto arguments = std::make_shared<CreateArguments>();
-    const Verb created = verb.add_verb("create", "takes one from a member that serves");
+    const Verb created = verb.add_verb("create", "takes a snapshot from a serving member");
     created.add_option("store", arguments->store, store_help).required();
-    created.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    created.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     created.add_option("--endpoint", arguments->endpoint,
-                       "of any etcd instead, such as https://db:2379");
+                       "client URL of any etcd to use instead, such as https://db:2379");
     created
         .add_option("--keys", arguments->keys,
-                    "for it: a directory with ca.crt, client.crt and client.key, or ca.key")
+                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
         .needs("--endpoint");
     created
-        .add_option("--data", arguments->data,
-                    "of a member whose etcd does not run: its data directory, or D/replica-K")
+        .add_option("--data", arguments->data, "data directory of a stopped member, or D/replica-K")
         .excludes({"--endpoint"});
-    created.add_option("--etcd", arguments->etcd, "for --data; default: etcd from PATH")
+    created.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
         .needs("--data");
     add_new_snapshot(created, *arguments);
     created.runs([arguments] { return create(*arguments); });
@@ -319,13 +320,13 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
             return there ? *there : here(*arguments);
         });
     };
-    const Verb listed = add("list", "when, revision, size, and how proven");
+    const Verb listed = add("list", "lists snapshots with time, revision, size and verification");
     add_output(listed, arguments->output);
     runs(listed, list, [](const auto& a) { return Words{"list", a.store, "--output", a.output}; });
 
-    const Verb got = add("get", "writes one as a plain snapshot of etcd");
-    got.add_option("name", arguments->name, "default: the newest");
-    got.add_option("--to", arguments->to, "the file; -: the standard output").required();
+    const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
+    got.add_option("name", arguments->name, "snapshot name; default: the newest");
+    got.add_option("--to", arguments->to, "output file; - is stdout").required();
     got.add_option("--identity", arguments->private_key, identity_help);
     add_moment(got, arguments->moment, "--at");
     runs(got, get, [](const auto& a) {
@@ -339,24 +340,26 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
         return words;
     });
 
-    const Verb verified = add("verify", "restores one into an etcd of its own and compares");
-    verified.add_option("name", arguments->name, "default: the newest");
-    verified.add_option("--etcd", arguments->etcd, "default: etcd from PATH");
+    const Verb verified =
+        add("verify", "verifies a snapshot by restoring it into a temporary etcd");
+    verified.add_option("name", arguments->name, "snapshot name; default: the newest");
+    verified.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
     verified.add_option("--identity", arguments->private_key, identity_help);
     runs(verified, verify, [](const auto& a) { return named("verify", a); });
 
-    const Verb deleted = add("delete", "deletes the named ones");
-    deleted.add_option("names", arguments->names, "as list shows them").required();
+    const Verb deleted = add("delete", "deletes the named snapshots");
+    deleted.add_option("names", arguments->names, "snapshots, as list shows them").required();
     runs(deleted, erase, [](const auto& a) {
         Words words{"delete", a.store};
         words.insert(words.end(), a.names.begin(), a.names.end());
         return words;
     });
 
-    const Verb pruned = add("prune", "deletes all but those that the rules keep");
+    const Verb pruned = add("prune", "deletes snapshots that the retention rules do not keep");
     pruned
-        .add_option("--keep", arguments->keep,
-                    "such as last=3,daily=7,weekly=5,monthly=12,within=2d; also: hourly")
+        .add_option(
+            "--keep", arguments->keep,
+            "retention rules, such as last=3,daily=7,weekly=5,monthly=12,within=2d; also: hourly")
         .required();
     pruned.add_flag("--yes", arguments->yes, "delete them; without it they are only listed");
     runs(pruned, prune, [](const auto& a) {
@@ -365,7 +368,8 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
         return words;
     });
 
-    const Verb checked = add("check", "writes, reads and deletes a small object there");
+    const Verb checked =
+        add("check", "tests a store by writing, reading and deleting a small object");
     runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });
 }
 

@@ -62,8 +62,8 @@ Exit status(const StatusArguments& arguments) {
 
 void add_status(const Verb& program) {
     auto arguments = std::make_shared<StatusArguments>();
-    const Verb verb = program.add_verb("status", "members, roles, lag, the last decision");
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    const Verb verb = program.add_verb("status", "shows members, roles, lag and the last decision");
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.add_flag("--own", arguments->own,
                   "the unmerged answers of the agents here, as JSON; asks no other agents");
     add_output(verb, arguments->output);

@@ -102,7 +102,7 @@ void Supervisor::read_desired() {
         const std::string fault =
             read ? layout_.desired().string() + " is gone; set it with quorate scale"
                  : text_of(read.error());
-        if (fault != desired_fault_) hooks_.tell(fault);
+        if (fault != desired_fault_) hooks_.print_line(fault);
         desired_fault_ = fault;
         return;  // the earlier number still counts
     }
@@ -110,7 +110,7 @@ void Supervisor::read_desired() {
     if (desired_ == *read) return;
     const bool first = !desired_;
     desired_ = **read;
-    if (!first) hooks_.tell("desired replicas: " + std::to_string(desired_->replicas));
+    if (!first) hooks_.print_line("desired replicas: " + std::to_string(desired_->replicas));
     for (std::uint32_t i = desired_->replicas; i < slots_.size(); ++i)
         if (slots_[i].pid == 0) slots_[i].votes = is_still_member(layout_, Ordinal{i});
     hooks_.scaled(*desired_);
@@ -120,7 +120,7 @@ void Supervisor::take_signals() {
     signalfd_siginfo info{};
     while (::read(signals_, &info, sizeof info) == sizeof info) {
         if (info.ssi_signo == SIGCHLD) continue;
-        if (++stops_ == 1) hooks_.tell("stopping; data is kept");
+        if (++stops_ == 1) hooks_.print_line("stopping; data is kept");
         if (stops_ == 2)
             for (Slot& slot : slots_)
                 slot.kill_at = Clock::now();
@@ -153,7 +153,7 @@ void Supervisor::ended(std::uint32_t ordinal, int status) {
         slot.votes = slot.votes && status != 0;
         slot.created = false;
         slot.backoff = {};
-        hooks_.tell(name + (status == 0 ? "has ended" : how_it_ended(status)));
+        hooks_.print_line(name + (status == 0 ? "has ended" : how_it_ended(status)));
         return;
     }
     const Clock::duration least = chrono_of(setup_.choices.agent_backoff_min);
@@ -162,7 +162,8 @@ void Supervisor::ended(std::uint32_t ordinal, int status) {
     slot.backoff = fine ? least : std::min(slot.backoff * 2, most);
     slot.restart_at = now + slot.backoff;
     const auto wait = std::chrono::duration_cast<milliseconds>(slot.backoff).count();
-    hooks_.tell(name + how_it_ended(status) + "; starts again in " + std::to_string(wait) + " ms");
+    hooks_.print_line(name + how_it_ended(status) + "; starts again in " + std::to_string(wait) +
+                      " ms");
 }
 
 void Supervisor::ask_to_end(std::uint32_t ordinal) {
@@ -171,11 +172,11 @@ void Supervisor::ask_to_end(std::uint32_t ordinal) {
     slot.votes = wanted() > 0 && is_still_member(layout_, Ordinal{ordinal});
     slot.kill_at = Clock::now() + chrono_of(setup_.choices.grace_period);
     ::kill(slot.pid, SIGTERM);
-    hooks_.tell("replica " + std::to_string(ordinal) + ": agent is being stopped");
+    hooks_.print_line("replica " + std::to_string(ordinal) + ": agent is being stopped");
 }
 
 // An agent that gets SIGTERM before it answers ends at once, and its etcd does not start.
-bool Supervisor::may_be_told(std::uint32_t ordinal) const {
+bool Supervisor::may_be_signalled(std::uint32_t ordinal) const {
     if (wanted() == 0 || !slots_[ordinal].votes) return true;
     return api::Client(layout_.socket(Ordinal{ordinal})).status(ready_deadline).has_value();
 }
@@ -188,7 +189,7 @@ void Supervisor::end_surplus() {
             slot.created = slot.created && slot.votes;
             continue;
         }
-        if (!slot.ending && !may_be_told(i)) continue;
+        if (!slot.ending && !may_be_signalled(i)) continue;
         if (!slot.ending) ask_to_end(i);
         if (one_by_one) return;
     }
@@ -233,8 +234,8 @@ void Supervisor::start(std::uint32_t ordinal) {
     const std::filesystem::path log = folder / "agent.stderr";
     const int output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (output < 0) {
-        hooks_.tell(name + "cannot write " + log.string() + ": " +
-                    std::generic_category().message(errno));
+        hooks_.print_line(name + "cannot write " + log.string() + ": " +
+                          std::generic_category().message(errno));
         return;
     }
     const pid_t pid = spawn_agent(
@@ -243,15 +244,16 @@ void Supervisor::start(std::uint32_t ordinal) {
     const int fault = errno;
     ::close(output);
     if (pid < 0) {
-        hooks_.tell(name + "cannot start an agent: " + std::generic_category().message(fault));
+        hooks_.print_line(name +
+                          "cannot start an agent: " + std::generic_category().message(fault));
         return;
     }
     slot.pid = pid;
     if (const auto identity = process::identify(pid))
         if (auto noted = process::write_pid_file(layout_.agent_pid(Ordinal{ordinal}), *identity);
             !noted)
-            hooks_.tell(name + text_of(noted.error()));
-    hooks_.tell(name + "agent started (pid " + std::to_string(pid) + ")");
+            hooks_.print_line(name + text_of(noted.error()));
+    hooks_.print_line(name + "agent started (pid " + std::to_string(pid) + ")");
 }
 
 void Supervisor::kill_overdue() {
@@ -264,7 +266,8 @@ void Supervisor::kill_overdue() {
         }
         slot.killed = true;
         ::kill(slot.pid, SIGKILL);
-        hooks_.tell("replica " + std::to_string(i) + ": agent is killed, the grace period is over");
+        hooks_.print_line("replica " + std::to_string(i) +
+                          ": agent is killed, the grace period is over");
     }
 }
 
@@ -272,8 +275,8 @@ void Supervisor::reconcile() {
     end_surplus();
     start_missing();
     kill_overdue();
-    if (!told_started_ && desired_) {
-        told_started_ = true;
+    if (!announced_start_ && desired_) {
+        announced_start_ = true;
         hooks_.started();
     }
 }

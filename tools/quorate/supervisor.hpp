@@ -34,9 +34,9 @@ namespace quorate::cli {
 class Supervisor {
   public:
     struct Hooks {
-        std::function<void(const std::string& line)> tell;   // what it did, in a line
-        std::function<void(const Desired& desired)> scaled;  // the desired replicas changed
-        std::function<void()> started;                       // the first agents are there
+        std::function<void(const std::string& line)> print_line;  // what it did, in a line
+        std::function<void(const Desired& desired)> scaled;       // the desired replicas changed
+        std::function<void()> started;                            // the first agents are there
     };
 
     Supervisor(local::Layout layout, Setup setup, Hooks hooks);
@@ -73,7 +73,7 @@ class Supervisor {
     int wait_ms() const;
     std::uint32_t wanted() const;
     bool is_to_run(std::uint32_t ordinal) const;
-    bool may_be_told(std::uint32_t ordinal) const;
+    bool may_be_signalled(std::uint32_t ordinal) const;
 
     local::Layout layout_;
     Setup setup_;
@@ -82,7 +82,7 @@ class Supervisor {
     std::string desired_fault_;  // reported once
     std::array<Slot, limits::replicas_max> slots_;
     int stops_ = 0;  // how many stop signals came: the second one kills the agents
-    bool told_started_ = false;
+    bool announced_start_ = false;
     int signals_ = -1;
     int changes_ = -1;
 };

@@ -69,7 +69,7 @@ Result<void> check_public_keys(const std::string& keys) {
     std::istringstream words(keys);
     for (std::string key; words >> key;)
         if (!key.starts_with("age1") && keys != "none")
-            return refused("\"" + key + "\" is no public key of age, which begins with age1",
+            return refused("\"" + key + "\" is not an age public key, which begins with age1",
                            "backup_encrypt_to");
     return {};
 }
@@ -192,7 +192,7 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
                        plan.layout.root());
     }
     if (plan.desired.replicas == 0)
-        return refused("begins no cluster without a replica; add --replicas 3", "--from");
+        return refused("needs at least one replica; add --replicas 3", "--from");
     const auto size = check_source(arguments.from);
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
@@ -295,14 +295,14 @@ void note_pid(const local::FileLock& lock) {
         warn("the pid could not be written to the lock file; quorate down will not find it");
 }
 
-void supervise(const Plan& plan, const std::function<void(const std::string&)>& tell,
+void supervise(const Plan& plan, const std::function<void(const std::string&)>& print_line,
                const std::function<void()>& started) {
     Supervisor supervisor(plan.layout, plan.setup,
-                          {tell,
+                          {print_line,
                            [&](const Desired& desired) {
                                const auto done =
                                    write_client_env(plan.layout, plan.setup, desired.replicas);
-                               if (!done) tell(text_of(done.error()));
+                               if (!done) print_line(text_of(done.error()));
                            },
                            started});
     supervisor.run();
@@ -363,7 +363,7 @@ Exit attached(const Plan& plan, const local::FileLock& lock) {
     note_pid(lock);
     Live live(plan.layout);
     supervise(
-        plan, [&](const std::string& line) { live.tell(line); }, [] {});
+        plan, [&](const std::string& line) { live.print_line(line); }, [] {});
     return Exit::ok;
 }
 
@@ -441,22 +441,25 @@ Exit up(const UpArguments& arguments) {
 void add_up(const Verb& program) {
     auto arguments = std::make_shared<UpArguments>();
     const Verb verb = program.add_verb("up", "runs a cluster on this machine");
-    verb.add_option("--replicas", arguments->replicas, "how many members (0 to 9; 3)");
-    verb.add_option("--dir", arguments->dir, "where all data is").show_default();
+    verb.add_option("--replicas", arguments->replicas, "number of replicas, 0 to 9; default: 3");
+    verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
+        .show_default();
     verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
-    verb.add_option("--etcd", arguments->etcd, "the etcd to run; else the one in PATH");
+    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
     verb.add_option("--port-base", arguments->port_base, "first port of replica 0 (2379)");
     verb.add_option("--from", arguments->from.place,
-                    "begins with a snapshot: a store, or the file of a snapshot");
-    verb.add_option("--snapshot", arguments->from.name, "in that store; default: the newest")
+                    "create the cluster from this snapshot store or snapshot file");
+    verb.add_option("--snapshot", arguments->from.name,
+                    "snapshot in the store; default: the newest")
         .needs("--from");
     verb.add_option("--identity", arguments->from.private_key, identity_help).needs("--from");
     verb.add_option("--backup", arguments->backup,
-                    "backs the cluster up all the time, to file:///path, s3://bucket/prefix or "
-                    "oci://registry/repository; none: no longer");
-    verb.add_flag("--detach", arguments->detach, "go on in the background");
-    verb.add_flag("--no-tls", arguments->no_tls, "no certificates for peers and clients");
-    verb.add_option("--set", arguments->set, "KEY=VALUE, more than once; see docs/operations.md")
+                    "back up continuously to file:///path, s3://bucket/prefix or "
+                    "oci://registry/repository; none turns it off");
+    verb.add_flag("--detach", arguments->detach, "run in the background");
+    verb.add_flag("--no-tls", arguments->no_tls, "disable TLS for peers and clients");
+    verb.add_option("--set", arguments->set,
+                    "a setting as KEY=VALUE; repeatable; see docs/operations.md")
         .one_value_each_time();
     verb.runs([arguments] { return up(*arguments); });
 }

@@ -115,11 +115,11 @@ Exit upgrade(const UpgradeArguments& arguments) {
 void add_upgrade(const Verb& program) {
     auto arguments = std::make_shared<UpgradeArguments>();
     const Verb verb =
-        program.add_verb("upgrade", "another etcd under the running agents, one after the other");
+        program.add_verb("upgrade", "switches to another etcd binary, one replica at a time");
     verb.add_option("--etcd", arguments->etcd, "the etcd to run from now on").required();
-    verb.add_option("--replica", arguments->replica, "this one only");
-    verb.add_option("--timeout", arguments->timeout, "of each step").show_default();
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    verb.add_option("--replica", arguments->replica, "only this replica");
+    verb.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return upgrade(*arguments); });
 }
 

@@ -38,9 +38,10 @@ void add_wait(const Verb& program) {
     auto arguments = std::make_shared<WaitArguments>();
     const Verb verb = program.add_verb("wait", "waits for a state of the cluster");
     verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
-    verb.add_option("--replicas", arguments->replicas, "and that many are desired");
-    verb.add_option("--timeout", arguments->timeout, "such as 60s or 5m").show_default();
-    verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
+    verb.add_option("--replicas", arguments->replicas, "also wait for this desired replica count");
+    verb.add_option("--timeout", arguments->timeout, "how long to wait, such as 60s or 5m")
+        .show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return wait(*arguments); });
 }
 

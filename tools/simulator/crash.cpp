@@ -18,14 +18,14 @@ namespace {
 thread_local std::array<char, 160> verdict{};
 
 // Runs on the thread that crashed.
-extern "C" void tell_crash(int) {
+extern "C" void print_crash(int) {
     const ssize_t written = ::write(STDOUT_FILENO, verdict.data(), std::strlen(verdict.data()));
     ::_exit(written < 0 ? 1 : 12);
 }
 
 void install() {
     for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL})
-        std::signal(signal, tell_crash);
+        std::signal(signal, print_crash);
 }
 
 }  // namespace

@@ -19,11 +19,11 @@ namespace {
 constexpr auto conformance = static_cast<Exit>(15);
 
 // Collects the text that follows the verdict, while the life runs.
-class Telling {
+class Narration {
   public:
-    explicit Telling(Told told) {
-        if (told == Told::lanes) onlooker_ = std::make_unique<sim::Lanes>(text_);
-        if (told == Told::story) onlooker_ = std::make_unique<sim::Story>(text_);
+    explicit Narration(Detail detail) {
+        if (detail == Detail::lanes) onlooker_ = std::make_unique<sim::Lanes>(text_);
+        if (detail == Detail::story) onlooker_ = std::make_unique<sim::Story>(text_);
     }
     sim::Onlooker* onlooker() const { return onlooker_.get(); }
     const std::string& text() const { return text_; }
@@ -52,25 +52,25 @@ std::string what_differs(const sim::LivedScript& lived) {
 
 }  // namespace
 
-Exit live(const sim::Tape& tape, Told told, Lives lives) {
-    const Telling telling(told);
+Exit live(const sim::Tape& tape, Detail detail, Lives lives) {
+    const Narration narration(detail);
     expect_crash_of(tape.seed);
     const auto begin = std::chrono::steady_clock::now();
     const sim::RunVerdict verdict = lives == Lives::twice
                                         ? sim::run_twice(tape)
-                                        : sim::run_tape(tape, {.onlooker = telling.onlooker()});
+                                        : sim::run_tape(tape, {.onlooker = narration.onlooker()});
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
     std::cout << verdict_line(verdict, took.count(), verdict.coverage.cells()) << "\n"
-              << details_of(verdict) << telling.text() << std::flush;
+              << details_of(verdict) << narration.text() << std::flush;
     return static_cast<Exit>(verdict.exit_code());
 }
 
-Exit live_scenario(const std::string& text, Told told) {
-    const Telling telling(told);
-    const sim::LivedScript lived = sim::live_script(text, telling.onlooker());
+Exit live_scenario(const std::string& text, Detail detail) {
+    const Narration narration(detail);
+    const sim::LivedScript lived = sim::live_script(text, narration.onlooker());
     const Exit exit = exit_of(lived);
     std::cout << (exit == Exit::ok ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
-              << what_differs(lived) << telling.text() << std::flush;
+              << what_differs(lived) << narration.text() << std::flush;
     return exit;
 }
 
@@ -79,7 +79,7 @@ Exit rewrite_scenario(const std::string& file, const std::string& text) {
     const bool good = lived.outcome.good;
     if (good) {
         std::ofstream out(file);
-        out << sim::with_golden(text, lived.told) << std::flush;
+        out << sim::with_golden(text, lived.transcript) << std::flush;
         if (!out) return fail(Exit::usage, file + ": cannot be written");
     }
     std::cout << (good ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"

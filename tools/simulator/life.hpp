@@ -9,16 +9,16 @@
 namespace quorate::cli {
 
 // What follows the verdict: nothing; lanes, a line for each transition; or every decision in words.
-enum class Told { verdict, lanes, story };
+enum class Detail { verdict, lanes, story };
 
 enum class Lives { once, twice };  // sim/run/twice.hpp
 
 // Returns the exit code of the life (docs/operations.md#exit-codes).
-Exit live(const sim::Tape& tape, Told told, Lives lives);
+Exit live(const sim::Tape& tape, Detail detail, Lives lives);
 
 // The same for the text of a scenario file. When its claim holds but its golden block differs, the
 // exit code is 15 (docs/operations.md#exit-codes).
-Exit live_scenario(const std::string& text, Told told);
+Exit live_scenario(const std::string& text, Detail detail);
 
 // Rewrites the golden block of this file. When the claim does not hold, the file stays as it is.
 Exit rewrite_scenario(const std::string& file, const std::string& text);

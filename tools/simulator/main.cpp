@@ -12,5 +12,6 @@ int main(int argc, char** argv) {
     ::umask(077);  // xv runs etcd, with data and keys
     // gRPC prints an error for each connection that ends; xv ends them on purpose.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
-    return run_program("quorate sim", "simulated lives of a cluster", add_sim_verbs, argc, argv);
+    return run_program("quorate sim", "simulates a cluster under faults", add_sim_verbs, argc,
+                       argv);
 }

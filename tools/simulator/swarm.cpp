@@ -74,8 +74,9 @@ const RunVerdict* SwarmReport::gravest() const {
 
 int SwarmReport::exit_code() const { return gravest() == nullptr ? 0 : gravest()->exit_code(); }
 
-SwarmReport run_swarm(const SwarmOptions& options, const std::atomic<bool>& stop,
-                      const std::function<void(const SwarmReport&, const RunVerdict&)>& told) {
+SwarmReport run_swarm(
+    const SwarmOptions& options, const std::atomic<bool>& stop,
+    const std::function<void(const SwarmReport&, const RunVerdict&)>& on_verdict) {
     const auto live = [&options](std::uint64_t seed) {
         sim::RunOptions life = options.life;
         life.seed = seed;
@@ -103,7 +104,7 @@ SwarmReport run_swarm(const SwarmOptions& options, const std::atomic<bool>& stop
             }
             const RunVerdict verdict = process->end();
             add(report, verdict);
-            told(report, verdict);
+            on_verdict(report, verdict);
             const auto seed = draw();
             if (seed) process->begin(*seed);
             process = seed ? std::next(process) : processes.erase(process);

@@ -45,10 +45,11 @@ struct SwarmReport {
     int exit_code() const;
 };
 
-// Runs until all seeds are used or `stop` is set; lives that have begun are finished. `told` is
-// called after each life, with the report so far.
-SwarmReport run_swarm(const SwarmOptions& options, const std::atomic<bool>& stop,
-                      const std::function<void(const SwarmReport&, const sim::RunVerdict&)>& told);
+// Runs until all seeds are used or `stop` is set; lives that have begun are finished. `on_verdict`
+// is called after each life, with the report so far.
+SwarmReport run_swarm(
+    const SwarmOptions& options, const std::atomic<bool>& stop,
+    const std::function<void(const SwarmReport&, const sim::RunVerdict&)>& on_verdict);
 
 // How often each oracle had something to check, and how many coverage cells were reached.
 std::string text_of(const SwarmReport& report);

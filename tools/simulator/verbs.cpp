@@ -120,8 +120,8 @@ std::optional<sim::Tape> tape_of(const Asked& asked) {
     return tape;
 }
 
-Told told_as(const Asked& asked) {
-    return asked.trace ? Told::lanes : asked.story ? Told::story : Told::verdict;
+Detail detail_for(const Asked& asked) {
+    return asked.trace ? Detail::lanes : asked.story ? Detail::story : Detail::verdict;
 }
 
 Exit run(const Asked& asked) {
@@ -129,11 +129,11 @@ Exit run(const Asked& asked) {
         const auto text = text_in(asked.scenario);
         if (!text) return fail(Exit::usage, asked.scenario + ": cannot be read");
         if (asked.rewrite) return rewrite_scenario(asked.scenario, *text);
-        return live_scenario(*text, told_as(asked));
+        return live_scenario(*text, detail_for(asked));
     }
     const auto tape = tape_of(asked);
     if (!tape) return Exit::usage;
-    return live(*tape, told_as(asked), asked.twice ? Lives::twice : Lives::once);
+    return live(*tape, detail_for(asked), asked.twice ? Lives::twice : Lives::once);
 }
 
 // A life may crash the process during the reduction. Then it starts again, with a process for each
@@ -157,7 +157,8 @@ Exit shrink(const Asked& asked) {
                           : sim::as_scenario(shrunk->tape));
         std::cerr << shrunk->tape.episodes.size() << " episodes of " << tape->episodes.size()
                   << " left, after " << shrunk->lives << " lives in " << took.count() << " s"
-                  << (shrunk->minimal ? "" : "; not minimal: the lives were used up") << std::endl;
+                  << (shrunk->minimal ? "" : "; not minimal: the run limit was reached")
+                  << std::endl;
         return Exit::ok;
     });
 }
@@ -291,9 +292,8 @@ Exit coverage(const Asked& asked) {
               << " cells met in " << report->lives << " lives, " << met.never.size()
               << " never met and not waived\n"
               << met.text
-              << "faults, how often asked for, how often they applied, and of what lasts how often "
-                 "it was "
-                 "felt:\n";
+              << "faults: times requested, times applied and, for lasting faults, times they had "
+                 "an effect:\n";
     for (std::size_t i = 0; i < sim::faults_count; ++i) {
         const auto& kind = sim::kind_of(static_cast<sim::Fault>(i));
         const auto& count = report->injected[i];
@@ -413,14 +413,15 @@ void add_sim_verbs(const Verb& program) {
     auto asked = std::make_shared<Asked>();
     const auto add_life = [&](const Verb& of) {
         of.add_option("--until", asked->until, "virtual time, such as 300s");
-        of.add_option("--replicas", asked->replicas, "else drawn from the seed")
+        of.add_option("--replicas", asked->replicas,
+                      "number of replicas; default: drawn from the seed")
             .in_range(1U, limits::replicas_max);
-        of.add_option("--etcd", asked->etcd, "3.4, 3.5, 3.6 or 3.7; else drawn from the seed");
-        of.add_option("--faults", asked->faults, "only these, such as wipe,network");
+        of.add_option("--etcd", asked->etcd, "3.4, 3.5, 3.6 or 3.7; default: drawn from the seed");
+        of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
     };
     const auto add_which = [&](const Verb& of) {
         of.add_option("--seed", asked->seed, "the same seed gives the same life");
-        of.add_option("--tape", asked->tape, "the life in this file").excludes({"--seed"});
+        of.add_option("--tape", asked->tape, "replay the life in this file").excludes({"--seed"});
         add_life(of);
     };
     const Verb one = program.add_verb("run", "one life with faults, from a seed or a file");
@@ -438,31 +439,37 @@ void add_sim_verbs(const Verb& program) {
     add_which(less);
     less.runs([asked] { return shrink(*asked); });
     const Verb many = program.add_verb("swarm", "many lives");
-    many.add_option("--seeds", asked->seeds, "such as 1..20000");
+    many.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000");
     many.add_option("--minutes", asked->minutes, "how long to run");
-    many.add_option("--jobs", asked->jobs, "lives at once").show_default().in_range(1U, 256U);
+    many.add_option("--jobs", asked->jobs, "number of parallel simulations")
+        .show_default()
+        .in_range(1U, 256U);
     add_life(many);
     many.add_option("--failures", asked->bundles, "folder for a report on each failure");
     many.runs([asked] { return swarm(*asked); });
     auto scenarios = std::make_shared<std::string>("scenarios");
-    const Verb mistakes = program.add_verb("mutants", "are seeded mistakes found? (developers)");
+    const Verb mistakes =
+        program.add_verb("mutants", "checks that seeded mistakes are detected (for developers)");
     mistakes.add_option("--scenarios", *scenarios, "folder of the .scn files")
         .existing_directory()
         .show_default();
     mistakes.runs([scenarios] { return mutants(*scenarios); });
-    const Verb cells = program.add_verb("coverage", "what many lives cover, and what none");
-    cells.add_option("--seeds", asked->seeds, "such as 1..20000");
+    const Verb cells =
+        program.add_verb("coverage", "reports what simulated lives cover and what they miss");
+    cells.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000");
     cells.add_option("--minutes", asked->minutes, "how long to run");
-    cells.add_option("--jobs", asked->jobs, "lives at once").in_range(1U, 256U);
+    cells.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
     cells.add_option("--waivers", asked->waivers, "a file of what cannot be covered");
     add_life(cells);
     cells.runs([asked] { return coverage(*asked); });
-    const Verb every = program.add_verb("enumerate", "each fault at each command of short lives");
+    const Verb every =
+        program.add_verb("enumerate", "injects each fault at each command of short lives");
     every.add_option("--reference", asked->reference, "a file or a folder").show_default();
-    every.add_option("--faults", asked->faults, "only these, such as agent-dies,answer-lost");
+    every.add_option("--faults", asked->faults,
+                     "only these faults, such as agent-dies,answer-lost");
     every.add_flag("--pairs", asked->pairs, "also a second fault after the first");
     every.add_flag("--cells", asked->cells, "the outcome of each fault");
-    every.add_option("--jobs", asked->jobs, "lives at once").in_range(1U, 256U);
+    every.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
     every.runs([asked] { return enumerate(*asked); });
     const Verb why = program.add_verb("explain", "what broke, and what each agent knew");
     add_which(why);

@@ -81,7 +81,7 @@ class Job {
         return result_;
     }
 
-    sim::xv::Told told(const char* side) const {
+    sim::xv::OnProgress progress_printer(const char* side) const {
         if (!options_.trace) return {};
         return [side, name = scenario_.name](const std::string& line) {
             std::cerr << name + " " + side + ": " + line + "\n";
@@ -93,8 +93,9 @@ class Job {
     // played again too; an etcd that never answers gives no answer in any of these plays.
     Played play_until_it_counts() const {
         for (unsigned plays = 1;; ++plays) {
-            Played played = xv::play_real(
-                scenario_, release_, options_.keep ? xv::Files::stay : xv::Files::go, told("real"));
+            Played played =
+                xv::play_real(scenario_, release_, options_.keep ? xv::Files::stay : xv::Files::go,
+                              progress_printer("real"));
             const bool unanswered =
                 !options_.rewrite && played.fault.empty() &&
                 sim::xv::went_unanswered(scenario_, release_.version, played.trace);
@@ -122,7 +123,7 @@ class Job {
 
     XvResult model_alone() {
         if (options_.trace && result_.real_only.empty())
-            (void)sim::xv::play_model(scenario_, release_.version, 1, told("model"));
+            (void)sim::xv::play_model(scenario_, release_.version, 1, progress_printer("model"));
         const std::string other = sim::xv::model_contradiction(scenario_, release_.version);
         return other.empty() ? result_ : failed("model: " + other);
     }
@@ -155,7 +156,8 @@ std::size_t XvReport::failed() const {
 
 int XvReport::exit_code() const { return failed() == 0 ? 0 : exit_discrepancy; }
 
-XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop, const XvTold& told) {
+XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop,
+                const OnXvResult& on_progress) {
     std::vector<Scenario> scenarios;
     for (const fs::path& path : options.files)
         scenarios.push_back(sim::xv::parse(path.stem(), text_in(path)));
@@ -170,7 +172,7 @@ XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop, const X
             const XvResult result = job.done();
             const std::lock_guard lock(mutex);
             report.results.push_back(result);
-            told(result);
+            on_progress(result);
         }
     };
     std::vector<std::thread> others;

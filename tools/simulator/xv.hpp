@@ -42,8 +42,9 @@ struct XvReport {
     int exit_code() const;  // 15: a discrepancy
 };
 
-using XvTold = std::function<void(const XvResult&)>;
-XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop, const XvTold& told);
+using OnXvResult = std::function<void(const XvResult&)>;
+XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop,
+                const OnXvResult& on_progress);
 
 std::string text_of(const XvResult& result);
 std::string text_of(const XvReport& report);  // the verdict

@@ -71,16 +71,17 @@ void add_xv(const Verb& program) {
     auto asked = std::make_shared<Asked>();
     asked->options.jobs = std::max(2U, std::thread::hardware_concurrency());
     const Verb verb =
-        program.add_verb("xv", "the same scenarios on real etcd and on the model of it");
-    verb.add_option("files", asked->files, "scenarios or folders of them; else scenarios/xv");
+        program.add_verb("xv", "runs the same scenarios on real etcd and on its model");
+    verb.add_option("files", asked->files, "scenarios or folders of them; default: scenarios/xv");
     verb.add_option("--etcd", asked->etcd,
-                    "a line (3.6: its newest release here) or a release; else all there are")
+                    "a line (3.6: its newest release here) or a release; default: all installed")
         .one_value_each_time();
     verb.add_flag("--model-only", asked->options.model_only,
                   "starts no etcd: compares the model with the results in the files");
     verb.add_flag("--rewrite", asked->options.rewrite, "writes what real etcd did into the files");
-    verb.add_option("--times", asked->options.times, "on real etcd").in_range(1U, 1000U);
-    verb.add_option("--jobs", asked->options.jobs, "clusters at a time")
+    verb.add_option("--times", asked->options.times, "number of runs on real etcd")
+        .in_range(1U, 1000U);
+    verb.add_option("--jobs", asked->options.jobs, "number of clusters to run in parallel")
         .show_default()
         .in_range(1U, 64U);
     verb.add_flag("--trace", asked->options.trace, "prints every step");

@@ -351,7 +351,7 @@ std::vector<AlarmRow> Real::alarms(std::uint8_t via) {
 }  // namespace
 
 sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& release, Files files,
-                          const sim::xv::Told& told) {
+                          const sim::xv::OnProgress& on_progress) {
     std::string path = "/tmp/quorate-xv-XXXXXX";
     sim::xv::Played played;
     if (::mkdtemp(path.data()) == nullptr) {
@@ -363,7 +363,8 @@ sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& rele
             std::any_of(scenario.steps.begin(), scenario.steps.end(),
                         [](const auto& step) { return step.words[0] == "partition"; });
         Real real(release, path, partitions);
-        if (real.fault().empty()) played = sim::xv::play(scenario, real, release.version, told);
+        if (real.fault().empty())
+            played = sim::xv::play(scenario, real, release.version, on_progress);
         if (!real.fault().empty()) played.fault = real.fault();
     }
     std::error_code ignored;
@@ -371,8 +372,8 @@ sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& rele
         played.fault += "; its files stay in " + path;
     else if (files == Files::go)
         fs::remove_all(path, ignored);
-    else if (told)
-        told("files in " + path);
+    else if (on_progress)
+        on_progress("files in " + path);
     return played;
 }
 

@@ -16,6 +16,6 @@ enum class Files { go, stay };
 
 // After a fault the directory is always kept, and the text of the fault names it.
 sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& release, Files files,
-                          const sim::xv::Told& told = {});
+                          const sim::xv::OnProgress& on_progress = {});
 
 }  // namespace quorate::xv

@@ -20,7 +20,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 
-{{/* How pods are selected. The component tells those of Quorate from those of the deployed etcd. `release` keeps
+{{/* How pods are selected. The component separates those of Quorate from those of the deployed etcd. `release` keeps
      out pods of a virtual cluster in the same namespace: vCluster copies all their labels but this one. */}}
 {{- define "quorate.agentSelector" -}}
 {{ include "quorate.selector" . }}

@@ -102,7 +102,7 @@ TEST_F(Api, ARefusalCarriesItsWords) {
     Handlers handlers;
     handlers.approve_recovery = [](const std::string& token) -> Result<void> {
         if (token == "good") return {};
-        return refused("the token is not of the present plan", "recover");
+        return refused("the token does not match the current plan", "recover");
     };
     const auto server = serve(handlers);
     Client client(socket);
@@ -110,7 +110,8 @@ TEST_F(Api, ARefusalCarriesItsWords) {
     const auto bad = client.approve_recovery("bad", patience);
     ASSERT_FALSE(bad);
     EXPECT_EQ(bad.error().kind, FailureKind::refused);
-    EXPECT_NE(bad.error().what.find("the token is not of the present plan"), std::string::npos);
+    EXPECT_NE(bad.error().what.find("the token does not match the current plan"),
+              std::string::npos);
 }
 
 TEST_F(Api, PlanAndExportReachTheirHandlers) {
@@ -211,9 +212,9 @@ TEST_F(Api, AnAgentThatIsSlowToTakeACallIsWaitedForUntilTheDeadline) {
     // If the client had given up, it would have returned by now. gRPC's own limit is 20 s.
     EXPECT_EQ(status.wait_for(std::chrono::seconds(1)), std::future_status::timeout);
     door.open();
-    const auto told = status.get();
-    ASSERT_TRUE(told) << told.error().what;
-    EXPECT_EQ(*told, "late");
+    const auto received = status.get();
+    ASSERT_TRUE(received) << received.error().what;
+    EXPECT_EQ(*received, "late");
 }
 
 TEST_F(Api, AnAnswerThatDoesNotComeIsUnknownAtTheDeadline) {
@@ -245,11 +246,11 @@ void await(const std::atomic<std::uint64_t>& last, std::uint64_t wanted) {
 TEST_F(Api, AFollowerGetsDecisionsInOrderAndEndsWithTheAgent) {
     auto server = serve({});
     Client client(socket);
-    std::vector<Explained> told;
+    std::vector<Explained> received;
     std::atomic<std::uint64_t> last = 0;
     std::thread follower([&] {
         EXPECT_TRUE(client.follow(EventSeq{}, [&](const Explained& one) {
-            told.push_back(one);
+            received.push_back(one);
             last = one.seq.value;
             last.notify_all();
         }));
@@ -265,10 +266,10 @@ TEST_F(Api, AFollowerGetsDecisionsInOrderAndEndsWithTheAgent) {
     await(last, next + 19);
     server.reset();
     follower.join();
-    ASSERT_GE(told.size(), 21U);
-    for (std::size_t i = 1; i < told.size(); ++i)
-        EXPECT_LT(told[i - 1].seq, told[i].seq);
-    EXPECT_EQ(told.back(), decision(next + 19));
+    ASSERT_GE(received.size(), 21U);
+    for (std::size_t i = 1; i < received.size(); ++i)
+        EXPECT_LT(received[i - 1].seq, received[i].seq);
+    EXPECT_EQ(received.back(), decision(next + 19));
 }
 
 TEST_F(Api, AFollowerFirstGetsWhatCameSinceItLastListened) {
@@ -278,11 +279,11 @@ TEST_F(Api, AFollowerFirstGetsWhatCameSinceItLastListened) {
     };
     auto server = serve(handlers);
     Client client(socket);
-    std::vector<Explained> told;
+    std::vector<Explained> received;
     std::atomic<std::uint64_t> last = 0;
     std::thread follower([&] {
         EXPECT_TRUE(client.follow(EventSeq{7}, [&](const Explained& one) {
-            told.push_back(one);
+            received.push_back(one);
             last = one.seq.value;
             last.notify_all();
         }));
@@ -293,7 +294,7 @@ TEST_F(Api, AFollowerFirstGetsWhatCameSinceItLastListened) {
     await(last, 10);
     server.reset();
     follower.join();
-    EXPECT_EQ(told, (std::vector{decision(8), decision(9), decision(10)}));
+    EXPECT_EQ(received, (std::vector{decision(8), decision(9), decision(10)}));
 }
 
 TEST_F(Api, FollowingEndsWhenItIsStopped) {

@@ -63,7 +63,7 @@ TEST_F(CertificateVerbs, AnAuthorityIsReplacedInOneStepOrInTwo) {
     const Ran prepared = quorate({"rotate", "--authority"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
     EXPECT_THAT(prepared.out, HasSubstr("quorate certificates rotate --authority --finish --dir "));
-    EXPECT_THAT(quorate({"list"}).out, HasSubstr("clients that hold copies need now"));
+    EXPECT_THAT(quorate({"list"}).out, HasSubstr("clients that use copies now need"));
     EXPECT_THAT(test::text_of(pki / "ca.crt"), HasSubstr("-----END CERTIFICATE-----\n-----BEGIN"));
     EXPECT_EQ(quorate({"rotate", "--authority", "--finish"}).status, 0);
     const std::string second = authority();

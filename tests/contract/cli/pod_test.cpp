@@ -119,9 +119,9 @@ TEST_F(Pod, ACommandInTheFileAndOnTheCommandLineIsRefused) {
     const Ran ran = run(quorate(
         {"--config", config("quorate: {controlPlane: {command: [/bin/true]}}\n"), "--", "true"}));
     EXPECT_EQ(ran.status, usage);
-    EXPECT_NE(ran.err.find("quorate.controlPlane.command: another command stands behind --; leave "
-                           "out one"),
-              std::string::npos)
+    EXPECT_NE(
+        ran.err.find("quorate.controlPlane.command: another command follows --; leave out one"),
+        std::string::npos)
         << ran.err;
 }
 
@@ -129,7 +129,7 @@ TEST_F(Pod, AControlPlaneThatIsNoProgramIsRefused) {
     for (const std::string command : {"no-such-program", "/etc/passwd", "/etc"}) {
         const Ran ran = run(quorate({"--config", config(), "--", command, "--port=1"}));
         EXPECT_EQ(ran.status, usage) << command;
-        EXPECT_NE(ran.err.find(command + ": the control plane is no program of this image"),
+        EXPECT_NE(ran.err.find(command + ": the control plane is not in this image"),
                   std::string::npos)
             << ran.err;
     }

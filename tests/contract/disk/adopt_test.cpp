@@ -73,7 +73,7 @@ TEST_F(Adopt, DirectoryThatIsNotWholeIsRefused) {
     fs::remove_all(wal_of(maker_));
     const auto adopted = adopt(volume_, prepared_);
     ASSERT_FALSE(adopted);
-    EXPECT_THAT(adopted.error().what, HasSubstr("not whole"));
+    EXPECT_THAT(adopted.error().what, HasSubstr("incomplete"));
     EXPECT_TRUE(fs::exists(prepared_));
     EXPECT_FALSE(fs::exists(volume_.root / "etcd" / "member"));
 }

@@ -20,7 +20,7 @@ Version version_of_binary() {
     const std::string heading = "etcd Version: ";
     const std::string printed = quorate::test::run({binary(), "--version"}).out;
     if (!printed.starts_with(heading))
-        throw std::runtime_error(binary() + " does not tell its version");
+        throw std::runtime_error(binary() + " does not print its version");
     return parse_version(printed.substr(heading.size()));
 }
 

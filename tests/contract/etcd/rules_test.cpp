@@ -9,7 +9,7 @@
 namespace quorate::etcd::test {
 namespace {
 
-constexpr MemberId nobody{17};
+constexpr MemberId unknown_member{17};
 constexpr Span briefly = seconds(1);  // the deadline of requests that get no answer
 
 class FormName {
@@ -147,9 +147,9 @@ TYPED_TEST(Rules, AVoterIsNotPromoted) {
 }
 
 TYPED_TEST(Rules, AnUnknownMemberIsNotFound) {
-    EXPECT_EQ(refusal_of(this->etcd.promote(this->leader(), nobody, patience)),
+    EXPECT_EQ(refusal_of(this->etcd.promote(this->leader(), unknown_member, patience)),
               Refusal::member_not_found);
-    EXPECT_EQ(refusal_of(this->etcd.remove(this->leader(), nobody, patience)),
+    EXPECT_EQ(refusal_of(this->etcd.remove(this->leader(), unknown_member, patience)),
               Refusal::member_not_found);
 }
 
@@ -227,7 +227,7 @@ TYPED_TEST(Rules, OnlyTheLeaderMovesLeadershipAndOnlyToAVoter) {
     const MemberId learner = this->added(this->etcd.newcomer());
     EXPECT_EQ(refusal_of(this->etcd.move_leader(heir, this->id(heir), patience)),
               Refusal::not_leader);
-    for (const MemberId wrong : {nobody, learner})
+    for (const MemberId wrong : {unknown_member, learner})
         EXPECT_EQ(refusal_of(this->etcd.move_leader(leads, wrong, patience)),
                   Refusal::bad_transferee);
     must(this->etcd.move_leader(leads, this->id(heir), patience));

@@ -195,9 +195,9 @@ TEST_F(AgentTest, CountsHowLongNoOtherAgentHasReported) {
     start(writes_to_etcd);
     const std::string name = "quorate_peers_silent_seconds{replica=\"0\"} ";
     ASSERT_TRUE(eventually([&] {
-        const std::string told = metrics();
-        const std::size_t at = told.find(name);
-        return at != std::string::npos && std::stod(told.substr(at + name.size())) > 2;
+        const std::string exposition = metrics();
+        const std::size_t at = exposition.find(name);
+        return at != std::string::npos && std::stod(exposition.substr(at + name.size())) > 2;
     })) << log();
 }
 

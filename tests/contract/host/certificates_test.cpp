@@ -38,10 +38,10 @@ struct CertificatesTest : testing::Test {
         Certificates certificates(loop, tasks, std::move(spec),
                                   {[&](log::Level, const std::string& line) {
                                        said.push_back(line);
-                                       if (stops_when_told) loop.post([this] { loop.stop(); });
+                                       if (stops_when_logged) loop.post([this] { loop.stop(); });
                                    },
                                    [&](const std::string& name, Instant end) {
-                                       told[name] = end;
+                                       expiries[name] = end;
                                        if (name != "ca") return;
                                        ++looks;
                                        if (looks == times) loop.post([this] { loop.stop(); });
@@ -59,10 +59,10 @@ struct CertificatesTest : testing::Test {
     Loop loop;
     Tasks tasks{loop, 1};
     std::vector<std::string> said;
-    std::map<std::string, Instant> told;
+    std::map<std::string, Instant> expiries;
     std::size_t looks = 0;
     std::function<void()> after_first_look;
-    bool stops_when_told = false;
+    bool stops_when_logged = false;
     std::string warning;
     bool refused = false;
 };
@@ -73,10 +73,10 @@ TEST_F(CertificatesTest, ThoseOfADistantPastAreRenewedAndTheirEndIsReported) {
     look(1);
     for (const char* name : {"peer", "client", "agent-1"}) {
         EXPECT_GT(end_of(name), days_ago(-300)) << name;
-        EXPECT_EQ(told.at(name), end_of(name)) << name;
+        EXPECT_EQ(expiries.at(name), end_of(name)) << name;
     }
     EXPECT_EQ(end_of("ca"), authority);
-    EXPECT_EQ(told.at("ca"), authority);
+    EXPECT_EQ(expiries.at("ca"), authority);
 }
 
 TEST_F(CertificatesTest, ThoseThatAreNewStay) {
@@ -92,7 +92,7 @@ TEST_F(CertificatesTest, WhatCannotBeRenewedIsReportedOnce) {
     fs::rename(dir / "ca.key", dir / "ca.key.away");
     look(3);
     EXPECT_THAT(said, ElementsAre(HasSubstr("ca.key")));
-    EXPECT_LT(end_of("peer"), days_ago(-100)) << "it is told when it expires all the same";
+    EXPECT_LT(end_of("peer"), days_ago(-100)) << "its expiry is reported all the same";
     EXPECT_EQ(warning, "") << "there is time";
 }
 
@@ -141,7 +141,7 @@ struct MissingCertificateFile : CertificatesTest, testing::WithParamInterface<co
 
 TEST_P(MissingCertificateFile, IsAWarningHoweverNewTheCertificateWas) {
     make(1);
-    stops_when_told = true;
+    stops_when_logged = true;
     after_first_look = [this] { fs::rename(dir / GetParam(), home / "away"); };
     look(0);
     EXPECT_THAT(warning, HasSubstr("cannot be read"));

@@ -35,7 +35,7 @@ struct Seen {
         }
     }
     void silent(std::uint32_t ordinal) { extras.latest[ordinal] = MemberStatus{}; }
-    void nobody_serves() {
+    void no_member_serves() {
         for (auto& [ordinal, status] : extras.latest)
             status.serves = false;
     }
@@ -95,13 +95,13 @@ TEST(Conditions, OneWhoseVolumeAnswersNoReadsSaysSo) {
     seen.state.facts.etcd_running = false;
     seen.state.replica.phase = ReplicaPhase::examining;
     seen.state.facts.disk_unread = {"cannot list the directory", 3};
-    const Condition told = seen["Member"];
-    EXPECT_EQ(told.reason, "VolumeUnreadable");
-    EXPECT_EQ(told.message.rfind("the volume cannot be examined: cannot list the directory; next "
-                                 "step: ",
-                                 0),
+    const Condition shown = seen["Member"];
+    EXPECT_EQ(shown.reason, "VolumeUnreadable");
+    EXPECT_EQ(shown.message.rfind("the volume cannot be examined: cannot list the directory; next "
+                                  "step: ",
+                                  0),
               0U)
-        << told.message;
+        << shown.message;
 }
 
 // If the replica itself waits, its own condition has the reason. The status always has it.
@@ -112,27 +112,26 @@ TEST(Conditions, WhatWaitsForAPersonSaysSo) {
         EXPECT_EQ(status["view"]["parked"]["reason"], why.reason);
         EXPECT_EQ(status["view"]["parked"]["next_step"], why.next_step);
         EXPECT_EQ(status["view"]["cluster_phase"], "parked");
-        const std::string told = conditions_of(one.state(), {}).front().message;
-        EXPECT_TRUE(!why.replica || told.find(why.reason) != std::string::npos) << told;
+        const std::string shown = conditions_of(one.state(), {}).front().message;
+        EXPECT_TRUE(!why.replica || shown.find(why.reason) != std::string::npos) << shown;
     }
 }
 
 TEST(Conditions, AQuorumThatIsNotFoundWithoutDnsIsNotToBeGivenUp) {
     Seen seen;
     seen.state.facts.settings.addresses = {{"q-0", "", ""}, {"q-1", "", ""}, {"q-2", "", ""}};
-    seen.nobody_serves();
+    seen.no_member_serves();
     for (const std::uint32_t other : {0U, 2U}) {
         seen.silent(other);
         seen.extras.latest[other].unresolved = true;
     }
-    EXPECT_EQ(
-        seen["Quorum"].message,
-        "1 of 3 voters answers; next step: mend DNS first: replica 1 cannot look up q-0, q-2");
+    EXPECT_EQ(seen["Quorum"].message,
+              "1 of 3 voters answers; next step: fix DNS first: replica 1 cannot look up q-0, q-2");
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "run: quorate recover plan";
     EXPECT_EQ(seen["Quorum"].message,
-              "quorum is lost; next step: mend DNS first: replica 1 cannot look up q-0, q-2");
+              "quorum is lost; next step: fix DNS first: replica 1 cannot look up q-0, q-2");
 }
 
 TEST(Conditions, OneOnItsWaySaysItsLastStepAsExplainDoes) {
@@ -146,12 +145,12 @@ TEST(Conditions, OneOnItsWaySaysItsLastStepAsExplainDoes) {
     hit.to = std::uint8_t(ReplicaPhase::awaiting_admission);
     hit.detail = "empty-volume";
     seen.extras.last_step = step_in({{hit}, {}});
-    const Condition told = seen["Member"];
-    EXPECT_EQ(told.status, Status::no);
-    EXPECT_EQ(told.reason, "Joining");
-    EXPECT_NE(told.message.find("empty-volume (R14 examining -> awaiting_admission)"),
+    const Condition shown = seen["Member"];
+    EXPECT_EQ(shown.status, Status::no);
+    EXPECT_EQ(shown.reason, "Joining");
+    EXPECT_NE(shown.message.find("empty-volume (R14 examining -> awaiting_admission)"),
               std::string::npos)
-        << told.message;
+        << shown.message;
 }
 
 TEST(Conditions, ALookOrARefusedStepIsNone) {
@@ -178,7 +177,7 @@ TEST(Conditions, ALearnerIsNoVoterThatAnswers) {
 
 TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
     Seen seen;
-    seen.nobody_serves();
+    seen.no_member_serves();
     seen.silent(0);
     seen.silent(2);
     EXPECT_EQ(seen["Quorum"], quorum(Status::no, "NoVoterServes", "1 of 3 voters answers"));
@@ -193,7 +192,7 @@ TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
 
 TEST(Conditions, BeforeThereIsAClusterItsQuorumIsUnknown) {
     Seen seen;
-    seen.nobody_serves();
+    seen.no_member_serves();
     seen.state.facts.record->stage = RecordStage::gathering;
     EXPECT_EQ(seen["Quorum"], quorum(Status::unknown, "NotFormed", "there is no cluster yet"));
     seen.state.facts.record->stage = RecordStage::formed;

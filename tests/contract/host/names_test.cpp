@@ -93,12 +93,12 @@ class NameServer {
 };
 
 TEST(LookUp, ANumberNeedsNoResolver) {
-    EXPECT_EQ(look_up("127.0.0.1", Wanted::an_address).lookup, Lookup::told);
+    EXPECT_EQ(look_up("127.0.0.1", Wanted::an_address).lookup, Lookup::answered);
 }
 
 TEST(LookUp, ThatThereIsNoSuchNameIsAnAnswer) {
     const NameServer server(code_no_such_name);
-    EXPECT_EQ(look_up("q-1.example.", Wanted::an_answer).lookup, Lookup::told);
+    EXPECT_EQ(look_up("q-1.example.", Wanted::an_answer).lookup, Lookup::answered);
     const LookedUp address = look_up("q-1.example.", Wanted::an_address);
     EXPECT_EQ(address.lookup, Lookup::no_answer);
     EXPECT_EQ(address.why, "there is no such name");
@@ -118,7 +118,7 @@ TEST(LookUp, OneAnswerOfTheSearchListIsEnough) {
     std::array<char, 8> domain{"cluster"};
     _res.dnsrch[0] = domain.data();
     _res.dnsrch[1] = nullptr;
-    EXPECT_EQ(look_up("q-1", Wanted::an_answer).lookup, Lookup::told);
+    EXPECT_EQ(look_up("q-1", Wanted::an_answer).lookup, Lookup::answered);
     domain = {"other"};
     EXPECT_EQ(look_up("q-1", Wanted::an_answer).lookup, Lookup::no_answer);
     _res.dnsrch[0] = nullptr;
@@ -145,10 +145,10 @@ class UnaskedReplica : public testing::Test {
     static constexpr auto own_host = "replica-0.here";
 
     std::atomic<Lookup> dns_ = Lookup::no_answer;
-    std::atomic<Lookup> dns_of_own_ = Lookup::told;
+    std::atomic<Lookup> dns_of_own_ = Lookup::answered;
     std::atomic<int> asked_ = 0;
     std::vector<std::string> warnings_;
-    std::vector<ReplicaProbed> told_;
+    std::vector<ReplicaProbed> posted_;
 
   private:
     static Settings two() {
@@ -173,7 +173,7 @@ class UnaskedReplica : public testing::Test {
                      EXPECT_EQ(wanted == Wanted::an_address, host == own_host);
                      if (host == own_host) return LookedUp{dns_of_own_, "there is no such name"};
                      ++asked_;
-                     return LookedUp{dns_, "nobody answers"};
+                     return LookedUp{dns_, "no answer"};
                  }};
     Prober prober_{loop_,
                    tasks_,
@@ -181,7 +181,7 @@ class UnaskedReplica : public testing::Test {
                    settings_,
                    [this](const Observation& observation) {
                        if (const auto* probed = std::get_if<ReplicaProbed>(&observation))
-                           told_.push_back(*probed);
+                           posted_.push_back(*probed);
                    },
                    &names_};
 };
@@ -189,34 +189,34 @@ class UnaskedReplica : public testing::Test {
 TEST_F(UnaskedReplica, IsNotReportedAsASilentOne) {
     prober_.probe({Ordinal{1}});
     until([this] { return asked_ > 1; });
-    ASSERT_FALSE(told_.empty());
-    EXPECT_TRUE(told_.front().status.unresolved);
+    ASSERT_FALSE(posted_.empty());
+    EXPECT_TRUE(posted_.front().status.unresolved);
     EXPECT_EQ(warnings_,
               std::vector<std::string>{
-                  "localhost does not resolve: nobody answers; its replica is waited for and not "
+                  "localhost does not resolve: no answer; its replica is waited for and not "
                   "judged until DNS of the cluster answers again"})
         << "once";
-    dns_ = Lookup::told;
-    until([this] { return !told_.back().status.unresolved; });
-    EXPECT_EQ(told_.back().ordinal, Ordinal{1});
-    EXPECT_FALSE(told_.back().status.answers);
+    dns_ = Lookup::answered;
+    until([this] { return !posted_.back().status.unresolved; });
+    EXPECT_EQ(posted_.back().ordinal, Ordinal{1});
+    EXPECT_FALSE(posted_.back().status.answers);
     EXPECT_EQ(warnings_.back(), "localhost resolves again");
 }
 
 TEST_F(UnaskedReplica, IsOneWithoutANameWhereThisOneHasNoneEither) {
-    dns_ = Lookup::told;
+    dns_ = Lookup::answered;
     dns_of_own_ = Lookup::no_answer;
     prober_.probe({Ordinal{1}});
-    until([this] { return !told_.empty(); });
-    EXPECT_TRUE(told_.front().status.unresolved);
+    until([this] { return !posted_.empty(); });
+    EXPECT_TRUE(posted_.front().status.unresolved);
     EXPECT_EQ(warnings_,
               std::vector<std::string>{
                   "localhost does not resolve: nor does this replica, replica-0.here (there is no "
                   "such name), as without the headless Service; its replica is waited for and not "
                   "judged until DNS of the cluster answers again"});
-    dns_of_own_ = Lookup::told;
-    until([this] { return !told_.back().status.unresolved; });
-    EXPECT_FALSE(told_.back().status.answers) << "it alone has no name: it is gone";
+    dns_of_own_ = Lookup::answered;
+    until([this] { return !posted_.back().status.unresolved; });
+    EXPECT_FALSE(posted_.back().status.answers) << "it alone has no name: it is gone";
 }
 
 // A pod's own name appears seconds after the pod. Until then its absence means nothing for others.
@@ -225,19 +225,19 @@ TEST(ANewPod, HasNoNameYetAndStillTakesTheWordOfDnsForOthers) {
     Names names(
         loop, {"replica-0.here"}, [](const std::string& line) { ADD_FAILURE() << line; },
         [](const std::string& host, Wanted) {
-            return LookedUp{host == "replica-0.here" ? Lookup::no_answer : Lookup::told, ""};
+            return LookedUp{host == "replica-0.here" ? Lookup::no_answer : Lookup::answered, ""};
         });
     std::optional<Lookup> found;
     names.ask("replica-1.here", [&found](Lookup lookup) { found = lookup; });
     while (!found)
         loop.run_one(seconds(1));
     names.stop();
-    EXPECT_EQ(found, Lookup::told);
+    EXPECT_EQ(found, Lookup::answered);
 }
 
 TEST_F(UnaskedReplica, IsNeverThisOne) {
     prober_.probe({Ordinal{0}});
-    until([this] { return !told_.empty(); });
+    until([this] { return !posted_.empty(); });
     EXPECT_EQ(asked_, 0);
 }
 

@@ -37,20 +37,20 @@ using Reasons = std::vector<std::string>;
 TEST(Notices, NameEachChangeOfMembersAndItsAgent) {
     AddLearner added;
     added.ordinal = Ordinal{1};
-    const auto told = notices_of(asks_for(added), Ordinal{2});
-    ASSERT_EQ(told.size(), 1U);
-    EXPECT_EQ(told[0].reason, "AddingLearner");
-    EXPECT_EQ(told[0].about, About::cluster);
-    EXPECT_EQ(told[0].kind, Kind::normal);
-    EXPECT_EQ(told[0].text.rfind("replica 2: ", 0), 0U) << told[0].text;
+    const auto notices = notices_of(asks_for(added), Ordinal{2});
+    ASSERT_EQ(notices.size(), 1U);
+    EXPECT_EQ(notices[0].reason, "AddingLearner");
+    EXPECT_EQ(notices[0].about, About::cluster);
+    EXPECT_EQ(notices[0].kind, Kind::normal);
+    EXPECT_EQ(notices[0].text.rfind("replica 2: ", 0), 0U) << notices[0].text;
 }
 
 TEST(Notices, WarnOfDataThatIsSetAside) {
-    const auto told = notices_of(asks_for(SetAsideData{"rolled-back"}), Ordinal{2});
-    ASSERT_EQ(told.size(), 1U);
-    EXPECT_EQ(told[0].kind, Kind::warning);
-    EXPECT_EQ(told[0].about, About::replica);
-    EXPECT_NE(told[0].text.find("rolled-back"), std::string::npos) << told[0].text;
+    const auto notices = notices_of(asks_for(SetAsideData{"rolled-back"}), Ordinal{2});
+    ASSERT_EQ(notices.size(), 1U);
+    EXPECT_EQ(notices[0].kind, Kind::warning);
+    EXPECT_EQ(notices[0].about, About::replica);
+    EXPECT_NE(notices[0].text.find("rolled-back"), std::string::npos) << notices[0].text;
 }
 
 TEST(Notices, SayNothingOfLooks) {
@@ -64,14 +64,15 @@ TEST(Notices, WarnOfAVolumeThatAnswersNoReads) {
     decision.hits = {moves(RuleId::X03, Machine::replica, examining, examining)};
     EXPECT_EQ(reasons_of(decision), Reasons{}) << "an examination like any other";
     decision.hits[0].detail = "cannot list the directory";
-    const auto told = notices_of(decision, Ordinal{2});
-    ASSERT_EQ(told.size(), 1U);
-    EXPECT_EQ(told[0].reason, "VolumeUnreadable");
-    EXPECT_EQ(told[0].kind, Kind::warning);
-    EXPECT_NE(told[0].text.find("cannot list the directory"), std::string::npos) << told[0].text;
+    const auto notices = notices_of(decision, Ordinal{2});
+    ASSERT_EQ(notices.size(), 1U);
+    EXPECT_EQ(notices[0].reason, "VolumeUnreadable");
+    EXPECT_EQ(notices[0].kind, Kind::warning);
+    EXPECT_NE(notices[0].text.find("cannot list the directory"), std::string::npos)
+        << notices[0].text;
 }
 
-TEST(Notices, TellWhenAReplicaParksAndGoesOn) {
+TEST(Notices, ReportWhenAReplicaParksAndGoesOn) {
     const auto parked = std::uint8_t(ReplicaPhase::parked);
     const auto examining = std::uint8_t(ReplicaPhase::examining);
     Decision decision;
@@ -84,22 +85,22 @@ TEST(Notices, TellWhenAReplicaParksAndGoesOn) {
 }
 
 // A parked alarm waits for a person like any other parked state.
-TEST(Notices, TellWhenAnAlarmParks) {
+TEST(Notices, ReportWhenAnAlarmParks) {
     Decision decision;
     decision.hits = {moves(RuleId::K04, Machine::alarm, std::uint8_t(AlarmPhase::raised),
                            std::uint8_t(AlarmPhase::parked)),
                      moves(RuleId::B08, Machine::space, std::uint8_t(SpacePhase::defragmenting),
                            std::uint8_t(SpacePhase::parked))};
-    const auto told = notices_of(decision, Ordinal{2});
-    ASSERT_EQ(told.size(), 2U);
-    for (const Notice& notice : told) {
+    const auto notices = notices_of(decision, Ordinal{2});
+    ASSERT_EQ(notices.size(), 2U);
+    for (const Notice& notice : notices) {
         EXPECT_EQ(notice.reason, "Parked");
         EXPECT_EQ(notice.kind, Kind::warning);
         EXPECT_EQ(notice.about, About::cluster);
     }
 }
 
-TEST(Notices, TellWhenTheQuorumIsLostAndBack) {
+TEST(Notices, ReportWhenTheQuorumIsLostAndBack) {
     const auto following = std::uint8_t(ClusterPhase::following);
     const auto lost = std::uint8_t(ClusterPhase::quorum_lost);
     const auto parked = std::uint8_t(ClusterPhase::parked);

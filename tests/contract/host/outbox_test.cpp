@@ -55,7 +55,7 @@ class OutboxChecks : public testing::Test {
     }
 
     Settings settings_ = alone();
-    Desired told_ = three;  // what the core knows
+    Desired assumed_ = three;  // what the core knows
 
   private:
     test::TempDir dir_;
@@ -82,7 +82,7 @@ class OutboxChecks : public testing::Test {
                         if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
                     },
                     [](Instant) {}, [](const std::string&) {}, [](const std::vector<Ordinal>&) {},
-                    [this] { return std::optional(told_); },
+                    [this] { return std::optional(assumed_); },
                     [](const std::function<void()>& then) { then(); }, [](const std::string&) {},
                     [](bool) {}}};
     std::optional<CommandEnded> outcome_;
@@ -93,7 +93,7 @@ TEST_F(OutboxChecks, NoMemberIsRemovedForANumberThatIsDesiredNoMore) {
     desire(one);
     const RemoveMember remove{Ordinal{0}, MemberId{7}, acquire()};
     EXPECT_EQ("other replicas are desired now", refused(carry(remove)));
-    told_ = one;
+    assumed_ = one;
     EXPECT_NE("other replicas are desired now", refused(carry(remove)));
 }
 
@@ -104,7 +104,7 @@ TEST_F(OutboxChecks, NothingIsOrderedToBeRebuiltForANumberThatIsDesiredNoMore) {
     write.record.rebuild = Rebuild{Ordinal{0}, {Term{1}, LogIndex{2}}, LogIndex{3}, "token"};
     EXPECT_EQ("other replicas are desired now", refused(carry(write)));
     EXPECT_EQ(std::nullopt, record());
-    told_ = one;
+    assumed_ = one;
     EXPECT_EQ("", refused(carry(write)));
     ASSERT_TRUE(record().has_value());
     EXPECT_EQ("token", record()->rebuild->token);

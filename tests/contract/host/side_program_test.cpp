@@ -133,14 +133,14 @@ TEST_F(ControlPlaneTest, IsAwayWhenItsStopIsReported) {
     ASSERT_TRUE(await_words(1));
     std::vector<std::string> words_then;
     bool existed_then = true;
-    bool told = false;
+    bool notified = false;
     control_plane->stop([&] {
         words_then = words();
         existed_then = exists(words_then.front());
-        told = true;
+        notified = true;
     });
     EXPECT_FALSE(control_plane->running()) << "it is on its way out";
-    ASSERT_TRUE(await([&] { return told; }));
+    ASSERT_TRUE(await([&] { return notified; }));
     EXPECT_EQ(words_then.back(), "bye");
     EXPECT_FALSE(existed_then);
     EXPECT_EQ(control_plane->exits(), 0U);
@@ -148,18 +148,18 @@ TEST_F(ControlPlaneTest, IsAwayWhenItsStopIsReported) {
 
 TEST_F(ControlPlaneTest, ThatDoesNotRunIsStoppedAtOnce) {
     make(shell(stays));
-    bool told = false;
-    control_plane->stop([&] { told = true; });
-    EXPECT_TRUE(told);
+    bool notified = false;
+    control_plane->stop([&] { notified = true; });
+    EXPECT_TRUE(notified);
 }
 
 TEST_F(ControlPlaneTest, AskedTwiceToStopItAnswersBoth) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
-    int told = 0;
-    control_plane->stop([&] { ++told; });
-    control_plane->stop([&] { ++told; });
-    EXPECT_TRUE(await([&] { return told == 2; }));
+    int notified = 0;
+    control_plane->stop([&] { ++notified; });
+    control_plane->stop([&] { ++notified; });
+    EXPECT_TRUE(await([&] { return notified == 2; }));
 }
 
 TEST_F(ControlPlaneTest, ThatDoesNotStopIsKilledAfterItsGraceWithAllItStarted) {
@@ -168,9 +168,9 @@ TEST_F(ControlPlaneTest, ThatDoesNotStopIsKilledAfterItsGraceWithAllItStarted) {
     spec.grace = milliseconds(50);
     start(spec);
     ASSERT_TRUE(await_words(1));
-    bool told = false;
-    control_plane->stop([&] { told = true; });
-    ASSERT_TRUE(await([&] { return told; }));
+    bool notified = false;
+    control_plane->stop([&] { notified = true; });
+    ASSERT_TRUE(await([&] { return notified; }));
     EXPECT_TRUE(await([&] { return !exists(words().front()); }));
     EXPECT_NE(lines.find("killed"), std::string::npos) << lines;
 }
@@ -178,9 +178,9 @@ TEST_F(ControlPlaneTest, ThatDoesNotStopIsKilledAfterItsGraceWithAllItStarted) {
 TEST_F(ControlPlaneTest, ThatWasStoppedIsStartedWhenEtcdIsUsableAgain) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
-    bool told = false;
-    control_plane->stop([&] { told = true; });
-    ASSERT_TRUE(await([&] { return told; }));
+    bool notified = false;
+    control_plane->stop([&] { notified = true; });
+    ASSERT_TRUE(await([&] { return notified; }));
     EXPECT_FALSE(control_plane->running());
     control_plane->etcd_is(EtcdUse::usable);
     EXPECT_TRUE(control_plane->running());
@@ -189,10 +189,10 @@ TEST_F(ControlPlaneTest, ThatWasStoppedIsStartedWhenEtcdIsUsableAgain) {
 TEST_F(ControlPlaneTest, ThatLeftIsNeverStartedAgain) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
-    bool told = false;
-    control_plane->leave([&] { told = true; });
+    bool notified = false;
+    control_plane->leave([&] { notified = true; });
     control_plane->etcd_is(EtcdUse::usable);
-    ASSERT_TRUE(await([&] { return told; }));
+    ASSERT_TRUE(await([&] { return notified; }));
     control_plane->etcd_is(EtcdUse::usable);
     EXPECT_FALSE(control_plane->running());
 }

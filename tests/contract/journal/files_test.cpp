@@ -259,7 +259,7 @@ TEST_F(JournalFiles, ADeletedOneIsBegunAnewAfterTheStateThatIsLeft) {
         fs::remove_all(Path());
         EXPECT_TRUE(opened.journal->is_gone());
         fs::create_directory(Path());
-        WriteFile(Path() / "what somebody put there", "");
+        WriteFile(Path() / "a foreign file", "");
         EXPECT_TRUE(opened.journal->is_gone()) << "another directory is not this one";
     }
     {

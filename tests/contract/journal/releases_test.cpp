@@ -51,11 +51,11 @@ class Upgrade : public testing::Test {
     void live() {
         AgentStarted started;
         started.settings = state_.facts.settings;
-        PeerReported told;
-        told.from = Ordinal{1};
-        told.report.boot = 7;
-        told.report.sequence = state_.seq.value;
-        for (const Observation& one : {Observation{started}, Observation{told}}) {
+        PeerReported reported;
+        reported.from = Ordinal{1};
+        reported.report.boot = 7;
+        reported.report.sequence = state_.seq.value;
+        for (const Observation& one : {Observation{started}, Observation{reported}}) {
             const Event event{EventSeq{state_.seq.value + 1}, state_.now + seconds(1), one};
             Step step = quorate::step(std::move(state_), event);
             state_ = std::move(step.next);

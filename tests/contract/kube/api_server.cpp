@@ -22,8 +22,8 @@ ApiServer::ApiServer() : etcd_({1, etcd::test::Wire::plain, {}}) {
     if (const auto made = pki::ensure_pki(dir_ / "pki", {"localhost", "127.0.0.1"}); !made)
         throw std::runtime_error(made.error().what);
     std::ofstream(dir_ / "tokens.csv") << "admin-token,admin,1,\"system:masters\"\n"
-                                       << "nobody-token,nobody,2\n";
-    for (const char* user : {"admin", "nobody"})
+                                       << "unprivileged-token,unprivileged,2\n";
+    for (const char* user : {"admin", "unprivileged"})
         std::ofstream(dir_ / user) << user << "-token\n";
     server_ = "https://127.0.0.1:" + std::to_string(quorate::test::free_port());
     start();

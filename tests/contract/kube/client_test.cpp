@@ -66,10 +66,11 @@ TEST_F(ApiCalls, WhatWasCreatedIsReadAndReplacedOnce) {
 
 TEST_F(ApiCalls, AMissingRightIsNamedWithVerbResourceAndTheRoleThatGrantsIt) {
     const Resource resource = config_map(fresh_name());
-    const auto answer = shared_server().client("nobody")->get(resource, Read::quorum, patience);
+    const auto answer =
+        shared_server().client("unprivileged")->get(resource, Read::quorum, patience);
     ASSERT_EQ(answer->status, 403);
     const Failure failure = failure_of(*answer, resource);
-    EXPECT_THAT(failure.what, AllOf(HasSubstr("nobody"), HasSubstr("cannot get"),
+    EXPECT_THAT(failure.what, AllOf(HasSubstr("unprivileged"), HasSubstr("cannot get"),
                                     HasSubstr("configmaps"), HasSubstr("rbac.yaml")));
 }
 
@@ -184,15 +185,15 @@ TEST_F(ApiWatch, ReportsEachChangeOfTheOneObject) {
     static_cast<void>(client->replace(resource, made->body, patience).has_value());
 
     std::atomic<bool> stop = false;
-    std::vector<std::string> told;
+    std::vector<std::string> received;
     const auto ended = client->watch(resource, from.get<std::string>(), minutes(5), stop,
                                      [&](Event event, const Json& object) {
                                          if (event == Event::bookmark) return;
-                                         told.push_back(object["data"]["value"]);
-                                         stop = told.size() == 2;
+                                         received.push_back(object["data"]["value"]);
+                                         stop = received.size() == 2;
                                      });
     EXPECT_TRUE(ended->ok());
-    EXPECT_THAT(told, testing::ElementsAre("one", "two"));
+    EXPECT_THAT(received, testing::ElementsAre("one", "two"));
 }
 
 TEST_F(ApiWatch, EndsWhenTheServerSaysSoAndGoesOnFromWhereItWas) {
@@ -214,9 +215,9 @@ TEST_F(ApiWatch, AVersionThatTheServerHasForgottenIsReportedAsGone) {
     server.kill();
     server.start();  // and has no memory of earlier versions
     const std::atomic<bool> stop = false;
-    const auto ended =
-        client->watch(resource, made->body["metadata"]["resourceVersion"], minutes(5), stop,
-                      [](Event, const Json& object) { ADD_FAILURE() << "told of " << object; });
+    const auto ended = client->watch(
+        resource, made->body["metadata"]["resourceVersion"], minutes(5), stop,
+        [](Event, const Json& object) { ADD_FAILURE() << "unexpected event for " << object; });
     EXPECT_EQ(ended->status, 410) << ended->body;
 }
 
@@ -231,11 +232,11 @@ TEST_F(ApiWatch, AServerThatWasAwayIsFollowedAgain) {
     const auto store = std::make_shared<ObjectStore>(client, names, Ordinal{0}, patience);
     ObjectWatch watch(loop, client, names, store);
     ASSERT_TRUE(watch.start({[](const auto&) {},
-                             [&](const Result<std::optional<ClusterRecord>>& told) {
-                                 if (!told)
+                             [&](const Result<std::optional<ClusterRecord>>& received) {
+                                 if (!received)
                                      ++complaints;
                                  else
-                                     record = *told;
+                                     record = *received;
                              }}));
     const auto until = [&](const std::function<bool()>& condition) {
         const Instant give_up = clock::since_boot() + minutes(2);
@@ -361,8 +362,8 @@ TEST_F(AuthoritySecret, AReaderThatNeedsTheNewestDoesNotTakeSilenceForAnAnswer) 
     const Names names{fresh_name(), "default"};
     const auto dir = home / "pki";
     ASSERT_TRUE(ensure_authority(*shared_server().client(), names, dir));
-    EXPECT_TRUE(ensure_authority(*shared_server().client("nobody"), names, dir));
-    EXPECT_FALSE(take_authority(*shared_server().client("nobody"), names, dir));
+    EXPECT_TRUE(ensure_authority(*shared_server().client("unprivileged"), names, dir));
+    EXPECT_FALSE(take_authority(*shared_server().client("unprivileged"), names, dir));
 }
 
 // L8: an authority on the volume needs no API server, and restores a Secret that was lost.
@@ -371,13 +372,14 @@ TEST_F(AuthoritySecret, AVolumeThatHasItStartsWithoutAnswersAndRemembers) {
     const Names names{fresh_name(), "default"};
     const auto dir = home / "pki";
     ASSERT_TRUE(ensure_authority(*client, names, dir));
-    EXPECT_TRUE(ensure_authority(*shared_server().client("nobody"), names, dir));
+    EXPECT_TRUE(ensure_authority(*shared_server().client("unprivileged"), names, dir));
     const Names lost{fresh_name(), "default"};
     ASSERT_TRUE(ensure_authority(*client, lost, dir));
     const auto other = home / "other";
     ASSERT_TRUE(ensure_authority(*client, lost, other));
     EXPECT_EQ(*read_file(dir / "ca.crt"), *read_file(other / "ca.crt"));
-    const auto without = ensure_authority(*shared_server().client("nobody"), names, home / "new");
+    const auto without =
+        ensure_authority(*shared_server().client("unprivileged"), names, home / "new");
     ASSERT_FALSE(without);
 }
 

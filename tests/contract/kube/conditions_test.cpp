@@ -85,12 +85,12 @@ TEST_F(ConditionsOfAPod, AreInItsStatusBesideThoseOfOthers) {
     const auto conditions = of(client, name, uid);
     conditions->are(
         {member(Status::yes), {"Quorum", Status::unknown, "NotFormed", "there is no cluster yet"}});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
-    const Json told = condition(*client, name, "quorate/Member");
-    EXPECT_EQ(told["status"], "True");
-    EXPECT_EQ(told["reason"], "Voter");
-    EXPECT_EQ(told["message"], "a line");
-    EXPECT_TRUE(told["lastTransitionTime"].is_string()) << told;
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
+    const Json published = condition(*client, name, "quorate/Member");
+    EXPECT_EQ(published["status"], "True");
+    EXPECT_EQ(published["reason"], "Voter");
+    EXPECT_EQ(published["message"], "a line");
+    EXPECT_TRUE(published["lastTransitionTime"].is_string()) << published;
     EXPECT_EQ(condition(*client, name, "quorate/Quorum")["status"], "Unknown");
     EXPECT_EQ(condition(*client, name, "Ready")["status"], "True");
 }
@@ -102,11 +102,11 @@ TEST_F(ConditionsOfAPod, OtherWordsAreNoTransition) {
     leave(*client, name, {{"status", "False"}});
     const auto conditions = of(client, name, uid);
     conditions->are({member(Status::no, "other words")});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_EQ(condition(*client, name, "quorate/Member")["message"], "other words");
     EXPECT_EQ(condition(*client, name, "quorate/Member")["lastTransitionTime"], long_ago);
     conditions->are({member(Status::yes)});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_NE(condition(*client, name, "quorate/Member")["lastTransitionTime"], long_ago);
 }
 
@@ -119,7 +119,7 @@ TEST_F(ConditionsOfAPod, WhatIsThereIsNotWrittenAgain) {
     const Json before = read(*client, name);
     const auto conditions = of(client, name, uid);
     conditions->are({member(Status::yes)});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_EQ(read(*client, name), before);
 }
 
@@ -131,14 +131,14 @@ TEST_F(ConditionsOfAPod, AnotherWriteWaitsForItsTime) {
     pace.period = minutes(60);
     const auto conditions = of(client, name, uid, pace);
     conditions->are({member(Status::yes)});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     conditions->are({member(Status::no)});
     // Meanwhile another pod's condition is written, which takes longer than this one would have.
     const std::string next = fresh_name();
     const auto witness = of(client, next, create(*client, next));
     witness->are({member(Status::no)});
-    ASSERT_TRUE(eventually([&] { return witness->told(); }));
-    EXPECT_FALSE(conditions->told());
+    ASSERT_TRUE(eventually([&] { return witness->published(); }));
+    EXPECT_FALSE(conditions->published());
     EXPECT_EQ(condition(*client, name, "quorate/Member")["status"], "True");
 }
 
@@ -150,10 +150,10 @@ TEST_F(ConditionsOfAPod, OfWhatFlapsTheLastArrives) {
     pace.period = milliseconds(300);
     const auto conditions = of(client, name, uid, pace);
     conditions->are({member(Status::yes, "first")});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     for (int i = 0; i <= 200; ++i)
         conditions->are({member(i % 2 == 0 ? Status::yes : Status::no, std::to_string(i))});
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_EQ(condition(*client, name, "quorate/Member")["message"], "200");
 }
 
@@ -185,7 +185,7 @@ TEST_F(ConditionsOfAPod, WhatWaitedForAServerThatWasAwayIsSentWhenItIsBack) {
     conditions->are({member(Status::no)});
     conditions->are({member(Status::yes)});
     server.start();
-    ASSERT_TRUE(eventually([&] { return conditions->told(); }));
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_EQ(condition(*client, name, "quorate/Member")["status"], "True");
 }
 
@@ -195,7 +195,7 @@ TEST_F(ConditionsOfAPod, AMissingRightIsNamedOnce) {
     const std::string uid = create(*client, name);
     testing::internal::CaptureStderr();
     {
-        const auto conditions = of(shared_server().client("nobody"), name, uid);
+        const auto conditions = of(shared_server().client("unprivileged"), name, uid);
         conditions->are({member(Status::yes)});
         EXPECT_TRUE(eventually([&] { return conditions->failures() > 3; }));
     }

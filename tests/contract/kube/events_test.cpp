@@ -52,6 +52,11 @@ Notice notice(const std::string& text, Notice::About about = Notice::About::repl
     return {Notice::Kind::normal, about, "StartingEtcd", text};
 }
 
+void report_steps(Events& events, std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i)
+        events.tell(notice("step " + std::to_string(i)));
+}
+
 TEST_F(EventsOfAPod, AStepOfAReplicaIsOneOfItsPodAndOfTheClusterOneOfItsStatefulSet) {
     const std::string name = fresh_name();
     const auto client = shared_server().client();
@@ -90,8 +95,7 @@ TEST_F(EventsOfAPod, MoreThanAFewAtOnceAreLeftOut) {
     const std::string name = fresh_name();
     const auto client = shared_server().client();
     const auto events = of(name, client);
-    for (std::size_t i = 0; i < 4 * events_at_once; ++i)
-        events->tell(notice("step " + std::to_string(i)));
+    report_steps(*events, 4 * events_at_once);
     const auto found = await(*client, name, events_at_once);
     EXPECT_GE(found.size(), events_at_once - 1);
     EXPECT_LE(found.size(), events_at_once + 1);
@@ -103,8 +107,7 @@ TEST_F(EventsOfAPod, WhatWaitedForAServerThatWasAwayIsSentWhenItIsBack) {
     const auto client = server.client();
     const auto events = of(name, client);
     server.kill();
-    for (std::size_t i = 0; i < 3; ++i)
-        events->tell(notice("step " + std::to_string(i)));
+    report_steps(*events, 3);
     server.start();
     EXPECT_EQ(await(*client, name, 3).size(), 3U);
 }
@@ -113,9 +116,8 @@ TEST_F(EventsOfAPod, AMissingRightLeavesThemOutAndNamesItOnce) {
     const std::string name = fresh_name();
     testing::internal::CaptureStderr();
     {
-        const auto events = of(name, shared_server().client("nobody"));
-        for (std::size_t i = 0; i < 3; ++i)
-            events->tell(notice("step " + std::to_string(i)));
+        const auto events = of(name, shared_server().client("unprivileged"));
+        report_steps(*events, 3);
         EXPECT_TRUE(quorate::test::eventually([&] { return events->waiting() == 0; }));
     }
     const std::string said = testing::internal::GetCapturedStderr();
@@ -129,8 +131,7 @@ TEST_F(EventsOfAPod, TheAgentDoesNotWaitForAServerThatHangs) {
     server.suspend();
     {
         const auto events = of(fresh_name(), client);
-        for (std::size_t i = 0; i < 4 * events_at_once; ++i)
-            events->tell(notice("step"));
+        report_steps(*events, 4 * events_at_once);
     }
     server.resume();
 }

@@ -31,7 +31,7 @@ class KubectlQuorate : public testing::Test {
     void SetUp() override {
         if (ApiServer::program().empty()) GTEST_SKIP() << kube::test::no_api_server;
         fs::create_symlink(quorate::test::quorate_binary(), dir / "kubectl-quorate");
-        for (const char* user : {"admin", "nobody"})
+        for (const char* user : {"admin", "unprivileged"})
             write_kubeconfig(user);
         space = fresh_name();
         must_kubectl({"create", "namespace", space});
@@ -121,14 +121,15 @@ TEST_F(KubectlQuorate, TheOnlyOneNeedsNoNameAndOneOfTwoDoes) {
     EXPECT_EQ(which.status, usage);
     EXPECT_THAT(which.err, HasSubstr("there are: one, two"));
     EXPECT_THAT(quorate({"status", "sts/two"}).out, HasSubstr("two-0"));
-    EXPECT_THAT(quorate({"status", "store"}).err, HasSubstr("store is no StatefulSet of Quorate"));
+    EXPECT_THAT(quorate({"status", "store"}).err, HasSubstr("store is not a Quorate StatefulSet"));
 }
 
 TEST_F(KubectlQuorate, AMissingRightToListIsNamed) {
-    const Ran ran = quorate({"status", "one"}, "nobody");
+    const Ran ran = quorate({"status", "one"}, "unprivileged");
     EXPECT_EQ(ran.status, refused);
-    EXPECT_THAT(ran.err, HasSubstr("User \"nobody\" cannot list resource \"statefulsets\" in API "
-                                   "group \"apps\""));
+    EXPECT_THAT(ran.err,
+                HasSubstr("User \"unprivileged\" cannot list resource \"statefulsets\" in API "
+                          "group \"apps\""));
 }
 
 TEST_F(KubectlQuorate, AnApiServerThatIsSilentIsReportedAfterTheTimeout) {
@@ -150,7 +151,7 @@ TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
     EXPECT_EQ(quorate({"pause", "one"}).status, 0);
     EXPECT_EQ(statefulset("one")["spec"]["replicas"], 0);
     const Ran paused = quorate({"status"});
-    EXPECT_EQ(paused.status, 0) << "nobody is meant to answer: " << paused.err;
+    EXPECT_EQ(paused.status, 0) << "no agent is meant to answer: " << paused.err;
     EXPECT_THAT(paused.out, HasSubstr("one is paused"));
     EXPECT_EQ(quorate({"pause", "one"}).status, 0) << "again is no error";
     EXPECT_EQ(quorate({"resume", "one"}).status, 0);
@@ -191,7 +192,7 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
     const Ran prepared = quorate({"certificates", "rotate", "one", "--authority"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
     EXPECT_THAT(prepared.out,
-                AllOf(HasSubstr("clients need now, of Secret one-etcd-certs"),
+                AllOf(HasSubstr("clients now need, from Secret one-etcd-certs"),
                       HasSubstr("kubectl quorate certificates rotate one --namespace")));
     EXPECT_EQ(pki::stage_of(authority()), pki::Stage::next_signs);
     EXPECT_EQ(pki::fingerprints_in(authority().certificates).size(), 2U);
@@ -225,13 +226,13 @@ TEST_F(KubectlQuorate, WithTheRightToDeleteButNotToCreateNothingIsDeleted) {
     say_it_is_settled("one");
     must_kubectl(
         {"create", "role", "half", "--verb=get,list,delete", "--resource=statefulsets.apps,pods"});
-    must_kubectl({"create", "rolebinding", "half", "--role=half", "--user=nobody"});
-    const std::string plan = quorate({"policy", "parallel", "one"}, "nobody").out;
+    must_kubectl({"create", "rolebinding", "half", "--role=half", "--user=unprivileged"});
+    const std::string plan = quorate({"policy", "parallel", "one"}, "unprivileged").out;
     const std::size_t at = plan.find("--apply ");
     ASSERT_NE(at, std::string::npos) << plan;
     const Ran ran = quorate(
         {"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--save", dir.path()},
-        "nobody");
+        "unprivileged");
     EXPECT_EQ(ran.status, refused) << ran.out;
     EXPECT_THAT(ran.err, AllOf(HasSubstr("nothing was changed"), HasSubstr("cannot create")));
     EXPECT_FALSE(statefulset("one")["metadata"].contains("deletionTimestamp"));

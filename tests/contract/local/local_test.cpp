@@ -93,10 +93,10 @@ test::Process holder_of(const fs::path& path, void (*then)()) {
         ::_exit(7);
     }
     char answer = 'n';
-    const bool told = ::read(ready[0], &answer, 1) == 1;
+    const bool answered = ::read(ready[0], &answer, 1) == 1;
     ::close(ready[0]);
     ::close(ready[1]);
-    if (!told || answer != 'y') holder.kill();
+    if (!answered || answer != 'y') holder.kill();
     return holder;
 }
 
@@ -177,7 +177,7 @@ TEST(Record, ThatIsHugeIsRefusedUnread) {
     std::filesystem::resize_file(dir / "record.json", std::uintmax_t{1} << 40);
     const auto read = read_record(dir / "record.json");
     ASSERT_FALSE(read.has_value());
-    EXPECT_EQ(read.error().what, "larger than it can be");
+    EXPECT_EQ(read.error().what, "larger than the size limit");
 }
 
 TEST(Layout, SocketsLieInTheDirectoryWhereTheyFit) {

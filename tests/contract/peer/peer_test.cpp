@@ -114,9 +114,9 @@ struct Peer : testing::TestWithParam<Over> {
             if (!knows) return std::nullopt;
             return report(++own_sequence, 99);
         };
-        handlers.heard = [this](Ordinal from, const PeerReport& told) {
+        handlers.on_report = [this](Ordinal from, const PeerReport& sent) {
             const std::lock_guard lock(mutex);
-            heard.emplace_back(from, told);
+            received.emplace_back(from, sent);
         };
         handlers.came_from = [this](Ordinal, const std::string& number) {
             const std::lock_guard lock(mutex);
@@ -139,13 +139,13 @@ struct Peer : testing::TestWithParam<Over> {
     Client client(const Files& as, Ordinal self = one, Ordinal peer = zero) const {
         return Client(reached(), as, self, peer);
     }
-    Failure failure_of(Client&& client, const PeerReport& told) {
-        auto answer = client.exchange(told, patience);
+    Failure failure_of(Client&& client, const PeerReport& sent) {
+        auto answer = client.exchange(sent, patience);
         EXPECT_FALSE(answer);
         return answer ? Failure{FailureKind::unknown, "", ""} : answer.error();
     }
-    FailureKind kind_of(Client&& client, const PeerReport& told) {
-        return failure_of(std::move(client), told).kind;
+    FailureKind kind_of(Client&& client, const PeerReport& sent) {
+        return failure_of(std::move(client), sent).kind;
     }
     void expect_words(const std::string& text, const std::vector<std::string>& words) {
         for (const std::string& word : words)
@@ -201,8 +201,8 @@ struct Peer : testing::TestWithParam<Over> {
     }
     void expect_untouched() {
         const std::lock_guard lock(mutex);
-        EXPECT_TRUE(heard.empty());
-        EXPECT_EQ(own_sequence, 0U) << "nor is it told anything";
+        EXPECT_TRUE(received.empty());
+        EXPECT_EQ(own_sequence, 0U) << "nor does it get a report";
     }
 
     inline static std::optional<TempDir> made;
@@ -213,7 +213,7 @@ struct Peer : testing::TestWithParam<Over> {
     std::mutex mutex;
     bool knows = true;
     std::uint64_t own_sequence = 0;
-    std::vector<std::pair<Ordinal, PeerReport>> heard;
+    std::vector<std::pair<Ordinal, PeerReport>> received;
     std::string spoke_from;
     std::vector<Doubt> doubts;
     std::string said;  // from the last doubt
@@ -236,12 +236,12 @@ TEST_P(Peer, BothSidesLearnTheOthersReportInOneExchange) {
     EXPECT_EQ(answer->boot, 99U);
     EXPECT_EQ(answer->self, report(answer->sequence).self);
     EXPECT_EQ(answer->others, report(1).others);
-    ASSERT_EQ(heard.size(), 1U);
-    EXPECT_EQ(heard[0].first, one);
-    EXPECT_EQ(heard[0].second, report(1));
+    ASSERT_EQ(received.size(), 1U);
+    EXPECT_EQ(received[0].first, one);
+    EXPECT_EQ(received[0].second, report(1));
     EXPECT_EQ(spoke_from, GetParam() == Over::tcp ? "127.0.0.1" : "");
     ASSERT_TRUE(asking.exchange(report(2), patience));
-    EXPECT_EQ(heard.size(), 2U);
+    EXPECT_EQ(received.size(), 2U);
     EXPECT_TRUE(doubts.empty());
 }
 
@@ -252,7 +252,8 @@ TEST_P(Peer, AStrangerOfAnotherAuthorityIsRefused) {
     EXPECT_EQ(doubts.front(), Doubt::other_authority);
     expect_words(said, {"agent-1.quorate", "not signed by this cluster's authority", "pki"});
     expect_untouched();
-    EXPECT_TRUE(client(files("agent-1")).exchange(report(1), patience)) << "one of ours is heard";
+    EXPECT_TRUE(client(files("agent-1")).exchange(report(1), patience))
+        << "one of ours is accepted";
 }
 
 TEST_P(Peer, AnExpiredCertificateIsRefusedInWords) {
@@ -340,10 +341,11 @@ TEST_P(Peer, ACertificateThatIsNoAgentsIsRefused) {
     for (const char* name : {"peer", "client"}) {
         const Failure failure = failure_of(client(files(name)), report(1));
         EXPECT_EQ(failure.kind, FailureKind::refused) << name;
-        expect_words(failure.what, {"does not believe", "certificate", "log of that agent"});
+        expect_words(failure.what,
+                     {"rejects this agent's certificate", "certificate", "log of that agent"});
     }
     EXPECT_EQ(doubts, (std::vector{Doubt::stranger, Doubt::stranger}));
-    expect_words(said, {"not of an agent", "agent-N.crt"});
+    expect_words(said, {"not to an agent", "agent-N.crt"});
     expect_untouched();
 }
 
@@ -352,20 +354,21 @@ TEST_P(Peer, AnAgentCannotSpeakForAnotherReplica) {
     const Failure swapped = failure_of(client(files("agent-2"), one), report(1));
     EXPECT_EQ(swapped.kind, FailureKind::refused);
     const std::vector<std::string> words{"report of replica 1", "by agent-2.quorate",
-                                         "speaks for another replica", "agent-N.crt"};
+                                         "does not match its certificate", "agent-N.crt"};
     expect_words(swapped.what, words);
     expect_words(said, words);
     EXPECT_EQ(kind_of(client(files("agent-0"), zero), report(1)), FailureKind::refused)
-        << "nor an agent for the one it tells";
+        << "nor an agent for the one it reports to";
     EXPECT_EQ(doubts, (std::vector{Doubt::other_sender, Doubt::other_sender}));
-    EXPECT_TRUE(heard.empty());
+    EXPECT_TRUE(received.empty());
 }
 
 TEST_P(Peer, AnotherAgentThatListensThereIsNotBelieved) {
     serve();
     const Failure failure = failure_of(client(files("agent-1"), one, two), report(1));
     EXPECT_EQ(failure.kind, FailureKind::refused);
-    expect_words(failure.what, {"agent-0.quorate answers where the agent of replica 2 was asked"});
+    expect_words(failure.what,
+                 {"agent-0.quorate answers where the agent of replica 2 was expected"});
     expect_untouched();
 }
 
@@ -373,7 +376,7 @@ TEST_P(Peer, AnotherLineageIsRefused) {
     serve();
     EXPECT_EQ(kind_of(client(files("agent-1")), report(1, 7, "beef")), FailureKind::refused);
     EXPECT_EQ(doubts, std::vector{Doubt::other_lineage});
-    EXPECT_TRUE(heard.empty());
+    EXPECT_TRUE(received.empty());
 }
 
 TEST_P(Peer, AReportIsTakenOnceAndNeverAfterALaterOne) {
@@ -383,7 +386,7 @@ TEST_P(Peer, AReportIsTakenOnceAndNeverAfterALaterOne) {
     EXPECT_FALSE(asking.exchange(report(5), patience));
     EXPECT_FALSE(asking.exchange(report(4), patience));
     EXPECT_EQ(doubts, (std::vector{Doubt::replayed, Doubt::replayed}));
-    EXPECT_EQ(heard.size(), 1U);
+    EXPECT_EQ(received.size(), 1U);
 }
 
 TEST_P(Peer, AnotherLifeOfEitherSideConnectsAtOnce) {
@@ -395,8 +398,8 @@ TEST_P(Peer, AnotherLifeOfEitherSideConnectsAtOnce) {
     ASSERT_TRUE(again) << again.error().what;
     Client restarted = client(files("agent-1"));
     ASSERT_TRUE(restarted.exchange(report(1, 8), patience));
-    EXPECT_EQ(heard.size(), 3U);
-    EXPECT_EQ(heard.back().second.boot, 8U);
+    EXPECT_EQ(received.size(), 3U);
+    EXPECT_EQ(received.back().second.boot, 8U);
     EXPECT_TRUE(doubts.empty());
 }
 
@@ -407,7 +410,7 @@ TEST_P(Peer, AnAgentThatKnowsNoClusterYetGivesNoReport) {
     const auto answer = asking.exchange(report(1), patience);
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().kind, FailureKind::unavailable);
-    EXPECT_TRUE(heard.empty());
+    EXPECT_TRUE(received.empty());
 }
 
 TEST_P(Peer, TheNextReportGoesOutUnderTheCertificateThatIsThereThen) {
@@ -503,7 +506,7 @@ TEST_P(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
     EXPECT_TRUE(asking.exchange(report(2), patience));
     idle.clear();
     EXPECT_TRUE(asking.exchange(report(3), patience)) << "nor afterwards";
-    EXPECT_EQ(heard.size(), 3U);
+    EXPECT_EQ(received.size(), 3U);
 }
 
 // A request of another kind, or from another release.
@@ -522,7 +525,7 @@ TEST_P(Peer, WhatIsNoReportIsRefused) {
     EXPECT_EQ(status_of([](auto& sent) { sent.url += "s"; }), 400U);
     EXPECT_EQ(status_of([](auto& sent) { sent.body = "x" + sent.body; }), 400U);
     EXPECT_EQ(status_of([](auto& sent) { sent.body.resize(letter_size_max + 1); }), 413U);
-    EXPECT_TRUE(heard.empty());
+    EXPECT_TRUE(received.empty());
 }
 
 TEST_P(PeerByTcp, APortIsNotSharedWithAnother) {

@@ -229,14 +229,14 @@ TEST_F(Processes, DestroyedIsKilledAndReapedAndSaysNothing) {
 
 TEST_F(Processes, TheHandlerMayDestroyTheChild) {
     std::unique_ptr<Child> child;
-    bool told = false;
+    bool notified = false;
     auto spawned = Child::spawn(loop_, Shell("exit 1"), [&](const ChildExit&) {
         child.reset();
-        told = true;
+        notified = true;
     });
     ASSERT_TRUE(spawned);
     child = std::move(*spawned);
-    EXPECT_TRUE(Await([&] { return told; }));
+    EXPECT_TRUE(Await([&] { return notified; }));
 }
 
 // What it inherits.
@@ -279,25 +279,25 @@ TEST_F(Processes, BlockedSignalsOfOursAreNotInherited) {
 // Parents that die.
 
 TEST_F(Processes, TheChildDiesWithItsParent) {
-    std::array<int, 2> told{};
-    ASSERT_EQ(::pipe(told.data()), 0);
+    std::array<int, 2> pid_pipe{};
+    ASSERT_EQ(::pipe(pid_pipe.data()), 0);
     const pid_t parent = ::fork();
     if (parent == 0) {
-        ::dup2(told[1], STDOUT_FILENO);
-        ::close(told[0]);
+        ::dup2(pid_pipe[1], STDOUT_FILENO);
+        ::close(pid_pipe[0]);
         ::execl("/proc/self/exe", "process_test", "--parent", PidFile().c_str(), nullptr);
         ::_exit(127);
     }
-    ::close(told[1]);
+    ::close(pid_pipe[1]);
     pid_t grandchild = 0;
-    ASSERT_EQ(::read(told[0], &grandchild, sizeof grandchild), ssize_t{sizeof grandchild});
+    ASSERT_EQ(::read(pid_pipe[0], &grandchild, sizeof grandchild), ssize_t{sizeof grandchild});
     const int pidfd = OpenPidfd(grandchild);
     ASSERT_GE(pidfd, 0);
     EXPECT_TRUE(Exists(grandchild));
     ::kill(parent, SIGKILL);
     ::waitpid(parent, nullptr, 0);
     EXPECT_TRUE(AwaitGone(pidfd)) << "process " << grandchild << " outlived its parent";
-    ::close(told[0]);
+    ::close(pid_pipe[0]);
     EXPECT_TRUE(fs::exists(PidFile())) << "what the next agent looks at";
 }
 
@@ -435,7 +435,7 @@ TEST_F(Processes, ALogThatCannotBeReadSaysWhyAndWhatToDo) {
     ASSERT_FALSE(lines);
     EXPECT_EQ(lines.error().where, Log());
     EXPECT_EQ(lines.error().what,
-              "cannot be read: Is a directory; mend it, or move it away: the next start of etcd "
+              "cannot be read: Is a directory; repair it, or move it away: the next start of etcd "
               "begins a new one");
 }
 

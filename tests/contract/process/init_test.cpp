@@ -56,7 +56,7 @@ struct Pipe {
 
 // A process whose parent has ended. It ends when `gate` is written to.
 pid_t start_orphan(const Pipe& gate) {
-    const Pipe tells;
+    const Pipe pid_pipe;
     const pid_t parent = ::fork();
     if (parent == 0) {
         const pid_t orphan = ::fork();
@@ -64,11 +64,11 @@ pid_t start_orphan(const Pipe& gate) {
             gate.take<char>();
             ::_exit(0);
         }
-        tells.put(orphan);
+        pid_pipe.put(orphan);
         ::_exit(0);
     }
     await_exit(parent);
-    return tells.take<pid_t>();
+    return pid_pipe.take<pid_t>();
 }
 
 // True for a zombie as well.

@@ -14,7 +14,7 @@ namespace {
 constexpr Span patience = seconds(120);  // only a hang reaches it
 
 struct Ready : testing::Test {
-    Ready() : socket_(ReadySocket::open(loop_, [this] { ++told_; })) {
+    Ready() : socket_(ReadySocket::open(loop_, [this] { ++notifications_; })) {
         EXPECT_TRUE(socket_.has_value());
     }
 
@@ -41,21 +41,21 @@ struct Ready : testing::Test {
     }
 
     Loop loop_;
-    int told_ = 0;
+    int notifications_ = 0;
     Result<std::unique_ptr<ReadySocket>> socket_;
 };
 
 TEST_F(Ready, IsReportedWhenTheChildSaysSo) {
     says("READY=1");
-    EXPECT_EQ(told_, 1);
+    EXPECT_EQ(notifications_, 1);
 }
 
 TEST_F(Ready, OtherWordsAreNoReadiness) {
     says("STATUS=READY=1 soon");
     says("READY=10\nWATCHDOG=1");
-    EXPECT_EQ(told_, 0);
+    EXPECT_EQ(notifications_, 0);
     says("STATUS=serving\nREADY=1\n");
-    EXPECT_EQ(told_, 1);
+    EXPECT_EQ(notifications_, 1);
 }
 
 // The second message is received while the first is handled, and waits in the loop.
@@ -65,7 +65,7 @@ TEST_F(Ready, NothingIsReportedAfterItsEnd) {
     loop_.run_one(patience);
     socket_->reset();
     loop_.run_for(Span{});
-    EXPECT_EQ(told_, 0);
+    EXPECT_EQ(notifications_, 0);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ struct RegistryServer : testing::Test {
             << more;
         server = test::Process({"/usr/bin/docker-registry", "serve", dir / "config.yml"},
                                dir / "server.log");
-        ASSERT_TRUE(test::eventually([&] { return !test::nobody_listens(port); }));
+        ASSERT_TRUE(test::eventually([&] { return !test::port_is_unused(port); }));
     }
     std::string failure() const {
         const auto store = open_store(url);

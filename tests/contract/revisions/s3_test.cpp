@@ -52,7 +52,7 @@ struct S3Server : testing::Test {
         command.insert(command.end(), more.begin(), more.end());
         command.insert(command.end(), {"posix", dir / "data"});
         server = test::Process(command, dir / "server.log");
-        ASSERT_TRUE(test::eventually([&] { return !test::nobody_listens(port); }));
+        ASSERT_TRUE(test::eventually([&] { return !test::port_is_unused(port); }));
     }
     void set(const std::string& name, const std::string& value) {
         ::setenv(name.c_str(), value.c_str(), 1);
@@ -151,7 +151,7 @@ TEST_F(S3Server, ARefusalNamesItsCauseAndTheNextStep) {
     set("AWS_SECRET_ACCESS_KEY", "wrong");
     EXPECT_NE(refusal_of("s3://backups").find("SignatureDoesNotMatch"), std::string::npos)
         << refusal_of("s3://backups");
-    EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the key and what it may do"));
+    EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the key and its permissions"));
     set("AWS_ACCESS_KEY_ID", "");
     EXPECT_EQ(refusal_of("s3://backups"), "AWS_ACCESS_KEY_ID: must be set as well");
     set("AWS_SECRET_ACCESS_KEY", "");

@@ -135,8 +135,7 @@ TEST(VclusterStore, SeveralAreRefusedAndAllNamed) {
         why(with_etcd +
             "      deploy: {enabled: true}\n    database: {embedded: {enabled: true}}\n"),
         "vcluster.yaml:2: controlPlane.backingStore: database.embedded.enabled and "
-        "etcd.embedded.enabled and etcd.deploy.enabled are true; only one store may be: leave "
-        "one");
+        "etcd.embedded.enabled and etcd.deploy.enabled are true; only one store may be enabled");
 }
 
 TEST(VclusterStore, EachPairIsRefusedAndBothAreNamed) {
@@ -153,10 +152,11 @@ TEST(VclusterStore, EachPairIsRefusedAndBothAreNamed) {
                 family == other_family
                     ? family + ": {" + on(store) + ", " + on(other) + "}"
                     : family + ": {" + on(store) + "}, " + other_family + ": {" + on(other) + "}";
-            const std::string told = why("controlPlane: {backingStore: {" + both + "}}\n");
-            EXPECT_NE(told.find(family + "." + store + ".enabled"), std::string::npos) << told;
-            EXPECT_NE(told.find(other_family + "." + other + ".enabled"), std::string::npos);
-            EXPECT_NE(told.find("only one store may be"), std::string::npos);
+            const std::string complaint = why("controlPlane: {backingStore: {" + both + "}}\n");
+            EXPECT_NE(complaint.find(family + "." + store + ".enabled"), std::string::npos)
+                << complaint;
+            EXPECT_NE(complaint.find(other_family + "." + other + ".enabled"), std::string::npos);
+            EXPECT_NE(complaint.find("only one store may be"), std::string::npos);
         }
 }
 
@@ -171,14 +171,15 @@ TEST(VclusterStore, AMigrationOfTheDeployedEtcdIsAskedFor) {
 struct Refused {
     const char* name;
     const char* added;  // to with_etcd
-    const char* told;
+    const char* complaint;
 };
 void PrintTo(const Refused& row, std::ostream* out) { *out << row.name; }
 
 class VclusterRefuses : public testing::TestWithParam<Refused> {};
 
 TEST_P(VclusterRefuses, WithFileLinePathValueAndNextStep) {
-    EXPECT_EQ(why(with_etcd + GetParam().added), "vcluster.yaml:" + std::string(GetParam().told));
+    EXPECT_EQ(why(with_etcd + GetParam().added),
+              "vcluster.yaml:" + std::string(GetParam().complaint));
 }
 
 // clang-format off
@@ -240,13 +241,13 @@ constexpr Refused rows[] = {
     {"AnArgumentWithoutDashes", "        extraArgs: [--max-txn-ops=1, quota]\n",
      "6: controlPlane.backingStore.etcd.embedded.extraArgs[1]: \"quota\" is not of the form --flag=value"},
     {"AQuotaWithAUnit", "        extraArgs: [--quota-backend-bytes=4GiB]\n",
-     "6: controlPlane.backingStore.etcd.embedded.extraArgs[0]: --quota-backend-bytes: \"4GiB\" is not a number of bytes; etcd knows no units: 4 GiB are 4294967296"},
+     "6: controlPlane.backingStore.etcd.embedded.extraArgs[0]: --quota-backend-bytes: \"4GiB\" is not a number of bytes; etcd accepts no units: 4 GiB is 4294967296"},
     {"AQuotaWithAUnitInTwoWords", "        extraArgs: [--quota-backend-bytes, 4Gi]\n",
-     "6: controlPlane.backingStore.etcd.embedded.extraArgs: --quota-backend-bytes: \"4Gi\" is not a number of bytes; etcd knows no units: 4 GiB are 4294967296"},
+     "6: controlPlane.backingStore.etcd.embedded.extraArgs: --quota-backend-bytes: \"4Gi\" is not a number of bytes; etcd accepts no units: 4 GiB is 4294967296"},
     {"ASnapshotCountBeyondEtcds", "        snapshotCount: 4294967296\n",
      "6: controlPlane.backingStore.etcd.embedded.snapshotCount: 4294967296 is too large"},
     {"AKeyTwice", "        enabled: false\n",
-     "6: controlPlane.backingStore.etcd.embedded.enabled: is there twice; keep one"},
+     "6: controlPlane.backingStore.etcd.embedded.enabled: appears twice; keep one"},
     {"AnUnknownKeyInAList", "quorate:\n  controlPlane:\n    ports: [{name: api, prot: 8443}]\n",
      "8: quorate.controlPlane.ports[0].prot: 8443 unknown key; the nearest known is quorate.controlPlane.ports[0].port"},
 };
@@ -264,10 +265,12 @@ struct Former {
 class VclusterFormer : public testing::TestWithParam<Former> {};
 
 TEST_P(VclusterFormer, SyntaxIsRefusedAndNamedWithItsNewForm) {
-    const std::string told = why(with_etcd + GetParam().text);
-    EXPECT_EQ(told.find("vcluster.yaml:6: " + std::string(GetParam().path) + ": "), 0U) << told;
-    EXPECT_NE(told.find("is now " + std::string(GetParam().now)), std::string::npos) << told;
-    EXPECT_NE(told.find("`quorate config convert`"), std::string::npos) << told;
+    const std::string complaint = why(with_etcd + GetParam().text);
+    EXPECT_EQ(complaint.find("vcluster.yaml:6: " + std::string(GetParam().path) + ": "), 0U)
+        << complaint;
+    EXPECT_NE(complaint.find("is now " + std::string(GetParam().now)), std::string::npos)
+        << complaint;
+    EXPECT_NE(complaint.find("`quorate config convert`"), std::string::npos) << complaint;
 }
 
 // clang-format off
@@ -320,7 +323,7 @@ TEST(VclusterConvert, GivesWhatTheAgentReads) {
                              "volumeClaim.retentionPolicy"),
               "Delete");
     EXPECT_EQ(document.find("controlPlane.backingStore.etcd.deploy.service"), nullptr);
-    EXPECT_EQ(made.told,
+    EXPECT_EQ(made.remarks,
               std::vector<std::string>{"left out, since it is not about etcd and its volumes: "
                                        "syncer.extraArgs[0], vcluster"});
 }
@@ -334,7 +337,7 @@ TEST_P(VclusterFormer, SyntaxIsConverted) {
     const bool is_there = parse_yaml(made.text, "new.yaml")->find(path) != nullptr;
     EXPECT_EQ(is_there, now != "controlPlane;") << made.text;
     const bool is_on = path == "controlPlane.backingStore.etcd.embedded.enabled";
-    EXPECT_EQ(made.told.empty(), is_on) << "it says how to turn etcd on";
+    EXPECT_EQ(made.remarks.empty(), is_on) << "it says how to turn etcd on";
 }
 
 TEST(VclusterConvert, LeavesTodaysSyntaxAsItIs) {
@@ -399,7 +402,7 @@ TEST(VclusterText, ThatIsNoYamlIsRefusedWithItsLine) {
     EXPECT_EQ(why("- a\n- b\n"), "vcluster.yaml: is not a mapping of keys to values");
     EXPECT_EQ(
         why(with_etcd + "---\n" + with_etcd),
-        "vcluster.yaml: holds something behind the end of its first document; keep one document");
+        "vcluster.yaml: holds content after the end of its first document; keep one document");
     EXPECT_NE(why(with_etcd + "quorate: {etcd: /etcd}, settings: {}}\n"), "");
     EXPECT_EQ(why(with_etcd + "[a, b]: c\n"), "vcluster.yaml:6: a key is not a plain word");
 }
@@ -497,10 +500,10 @@ TEST(VclusterSchema, KnowsEverySettingThatIsForPodsAndNoOther) {
         known.insert(key);
     std::set<std::string> expected;
     for (const host::KeyText& key : host::keys_of({})) {
-        const std::string told =
+        const std::string complaint =
             why(with_etcd + "quorate: {settings: {" + key.key + ": '" + key.value + "'}}\n");
-        if (told.find("is not for pods") != std::string::npos) continue;
-        EXPECT_EQ(told, "");
+        if (complaint.find("is not for pods") != std::string::npos) continue;
+        EXPECT_EQ(complaint, "");
         expected.insert(key.key);
     }
     EXPECT_EQ(known, expected);

@@ -93,7 +93,7 @@ TEST_F(Certificates, AreReplacedWithTheirAuthorityWhileAClientWrites) {
     ASSERT_EQ(finished.status, 0) << finished.err << finished.out;
     EXPECT_TRUE(writer().goes_on());
     EXPECT_EQ(refusals(), "");
-    EXPECT_EQ(let_in_by(second), replicas) << "what clients were told to take is enough";
+    EXPECT_EQ(let_in_by(second), replicas) << "the bundle given to clients is enough";
     EXPECT_EQ(let_in_by(copy("third")), replicas);
     EXPECT_EQ(let_in_by(first), 0);
     EXPECT_EQ(let_in_by({second.ca, first.cert, first.key}), 0) << "members refuse it, too";

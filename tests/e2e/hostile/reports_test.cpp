@@ -25,8 +25,8 @@ struct FalseReports : Lifecycle {
             peer::Client agent(cluster().peer_address(to),
                                {pki("ca.crt"), pki("agent-1.crt"), pki("agent-1.key")}, Ordinal{1},
                                Ordinal{static_cast<std::uint32_t>(to)});
-            const auto told = agent.exchange(report, seconds(60));
-            ASSERT_TRUE(told) << told.error().what;
+            const auto reply = agent.exchange(report, seconds(60));
+            ASSERT_TRUE(reply) << reply.error().what;
         }
     }
 };

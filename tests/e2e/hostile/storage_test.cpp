@@ -134,13 +134,13 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
     EXPECT_TRUE(writer().goes_on());
     EXPECT_TRUE(fs::is_symlink(etcd_of(2)));
     cluster().await("replica 1 to name what it keeps", [&] {
-        const nlohmann::json told = set_aside(1);
-        return told.is_object() && told["kept"].size() == 1 &&
-               told["kept"][0]["folder"].get<std::string>().starts_with(etcd_of(1).string());
+        const nlohmann::json reported = set_aside(1);
+        return reported.is_object() && reported["kept"].size() == 1 &&
+               reported["kept"][0]["folder"].get<std::string>().starts_with(etcd_of(1).string());
     });
     cluster().await("replica 2 to make room", [&] {
-        const nlohmann::json told = set_aside(2);
-        return told.is_object() && told["kept"].empty() && told["deleted"].size() == 1;
+        const nlohmann::json reported = set_aside(2);
+        return reported.is_object() && reported["kept"].empty() && reported["deleted"].size() == 1;
     });
     const Ran purged = cluster().command({"set-aside", "purge", "--older-than", "0s"});
     EXPECT_EQ(purged.status, 0) << purged.err;

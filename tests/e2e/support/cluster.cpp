@@ -314,9 +314,9 @@ LogIndex Cluster::remembered(int ordinal) const {
     nothing.lineage = record().lineage;
     nothing.boot = 1;
     nothing.sequence = 1;
-    const auto told = asking.exchange(nothing, seconds(10));
-    if (!told) return {};
-    const Remembered* remembered = told->others.find(ordinal_of(ordinal));
+    const auto reply = asking.exchange(nothing, seconds(10));
+    if (!reply) return {};
+    const Remembered* remembered = reply->others.find(ordinal_of(ordinal));
     return remembered == nullptr ? LogIndex{} : remembered->position.index;
 }
 

@@ -20,7 +20,7 @@ bool all_free(std::uint16_t base) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const local::Ports ports = local::ports_of(base, Ordinal{i});
         for (const std::uint16_t port : {ports.client, ports.peer, ports.metrics, ports.agent})
-            if (!test::nobody_listens(port)) return false;
+            if (!test::port_is_unused(port)) return false;
     }
     return true;
 }

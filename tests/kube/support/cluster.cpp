@@ -253,7 +253,7 @@ std::string Cluster::picture() const {
          << kubectl({"get", "statefulsets,pods,pvc,leases,pdb", "--output", "wide"}).out;
     text << "\n--- events\n"
          << kubectl({"get", "events", "--sort-by=.lastTimestamp", "--output",
-                     "custom-columns=AT:.lastTimestamp,WHO:.involvedObject.name,WHAT:.message"})
+                     "custom-columns=AT:.lastTimestamp,OBJECT:.involvedObject.name,WHAT:.message"})
                 .out;
     for (int i = 0; i < static_cast<int>(limits::replicas_max); ++i) {
         if (pod(i).is_null()) continue;
@@ -395,7 +395,7 @@ std::string Cluster::unreplayable() const {
     return problems;
 }
 
-std::string Cluster::told_by_journal(int ordinal) const { return replay(ordinal, {}).out; }
+std::string Cluster::replay_output(int ordinal) const { return replay(ordinal, {}).out; }
 
 FollowedLog::FollowedLog(const Cluster& cluster, int ordinal)
     : follower_({"kubectl", "logs", "--follow", "--namespace", cluster.space(),

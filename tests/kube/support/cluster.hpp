@@ -82,7 +82,7 @@ class Cluster {
     // Replays a copy of the journal of every claim, and returns the errors.
     std::string unreplayable() const;
     // Prints a journal that is still written to, event by event and decision by decision.
-    std::string told_by_journal(int ordinal) const;
+    std::string replay_output(int ordinal) const;
 
   private:
     Ran replay(int ordinal, const Words& how) const;

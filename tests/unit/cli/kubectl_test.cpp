@@ -199,14 +199,14 @@ const Json statefulset = {
     {"status", {{"observedGeneration", 1}, {"currentRevision", "r"}, {"updateRevision", "r"}}}};
 
 // Replicas 0 and 1 answer, and the third has no pod.
-std::vector<Heard> two_of_three() {
-    std::vector<Heard> heard;
+std::vector<PodReply> two_of_three() {
+    std::vector<PodReply> replies;
     for (const std::uint32_t i : {0U, 1U}) {
         const std::string name = "db-" + std::to_string(i);
-        heard.push_back({{Ordinal{i}, name, running(name)}, own_answer(i).dump()});
+        replies.push_back({{Ordinal{i}, name, running(name)}, own_answer(i).dump()});
     }
-    heard.push_back({{Ordinal{2}, "db-2", nullptr}, unavailable("there is no pod", "db-2")});
-    return heard;
+    replies.push_back({{Ordinal{2}, "db-2", nullptr}, unavailable("there is no pod", "db-2")});
+    return replies;
 }
 
 constexpr std::int64_t five_minutes_later = 1767225600 + 300;
@@ -224,23 +224,23 @@ TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
 }
 
 TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
-    std::vector<Heard> heard = two_of_three();
+    std::vector<PodReply> replies = two_of_three();
     Json answer = own_answer(1);
     answer[0]["view"]["authority"] = nullptr;
-    heard[1].said = answer.dump();
-    EXPECT_TRUE(picture_of(statefulset, heard, db)["status"]["authority"].is_null());
+    replies[1].said = answer.dump();
+    EXPECT_TRUE(picture_of(statefulset, replies, db)["status"]["authority"].is_null());
 }
 
 TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
-    std::vector<Heard> heard = two_of_three();
+    std::vector<PodReply> replies = two_of_three();
     Json answer = own_answer(0);
     answer[0]["self"]["control_plane"] = {
         {"running", true}, {"pid", 7}, {"exits", 2}, {"last_exit", "ended by itself, signal 9"}};
-    heard[0].said = answer.dump();
+    replies[0].said = answer.dump();
     // Kubernetes sorts the containers by name.
-    Json& containers = heard[0].pod.object["status"]["containerStatuses"];
+    Json& containers = replies[0].pod.object["status"]["containerStatuses"];
     containers.insert(containers.begin(), Json{{"name", "control-plane"}, {"restartCount", 9}});
-    const Json picture = picture_of(statefulset, heard, db);
+    const Json picture = picture_of(statefulset, replies, db);
     EXPECT_EQ(picture["pods"][0]["restarts"], 2) << "those of etcd's container";
     const std::string text = render_replicas(picture, Width::normal, five_minutes_later);
     EXPECT_NE(text.find("AGE  CONTROL-PLANE\n"), std::string::npos) << text;
@@ -263,10 +263,10 @@ TEST(KubectlStatus, WideHasPodsAndSizesToo) {
 }
 
 TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
-    std::vector<Heard> heard;
-    heard.push_back({{Ordinal{0}, "db-0", running("db-0")},
-                     refused("User \"eve\" cannot create resource \"pods/exec\"", "db-0")});
-    const Json picture = picture_of(statefulset, heard, db);
+    std::vector<PodReply> replies;
+    replies.push_back({{Ordinal{0}, "db-0", running("db-0")},
+                       refused("User \"eve\" cannot create resource \"pods/exec\"", "db-0")});
+    const Json picture = picture_of(statefulset, replies, db);
     EXPECT_EQ(picture["pods"][0]["answers"], false);
     EXPECT_EQ(picture["status"]["phase"], "unknown");
     EXPECT_NE(render_replicas(picture, Width::normal, five_minutes_later).find("db-0  no     -"),
@@ -276,13 +276,13 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
 }
 
 TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
-    std::vector<Heard> heard = two_of_three();
+    std::vector<PodReply> replies = two_of_three();
     Json answer = own_answer(0);
     answer[0]["view"]["parked"] = {{"reason", "quorum is lost"},
                                    {"next_step", "run: quorate recover plan"},
                                    {"replica", nullptr}};
-    heard[0].said = answer.dump();
-    const std::string text = render_verdict(picture_of(statefulset, heard, db), db);
+    replies[0].said = answer.dump();
+    const std::string text = render_verdict(picture_of(statefulset, replies, db), db);
     EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),
               std::string::npos)
@@ -323,7 +323,7 @@ TEST(KubectlMembers, AMemberInOnlyOneOfTheTwoIsNamed) {
               "db-2  -       a2        -        -\n"
               "db-4  b4      -         learner  https://db-4.h:2380\n"
               "lineage L, epoch 1, record 0\n"
-              "db-1: the record has another identity than etcd's list\n"
+              "db-1: the record and etcd's list have different identities\n"
               "db-2: the record has it, etcd's list does not\n"
               "db-4: etcd's list has it, the record does not\n");
 }
@@ -384,7 +384,7 @@ TEST(KubectlPolicy, APodThatIsAnotherOrWasRestartedIsLost) {
     EXPECT_EQ(lost_of(kept, now), "db-1 was restarted");
     now[1] = before[1];
     now[1]["metadata"]["uid"] = "another";
-    EXPECT_EQ(lost_of(kept, now), "db-1 is another pod now");
+    EXPECT_EQ(lost_of(kept, now), "db-1 was replaced by a new pod");
     EXPECT_EQ(lost_of(kept, {before[0]}), "db-1 is gone");
 }
 

@@ -77,24 +77,24 @@ TEST(Merge, AllVotersReadyIsSteady) {
 }
 
 TEST(Merge, AnAgentThatDoesNotAnswerIsNotSteady) {
-    auto told = answers(3);
-    told.pop_back();
-    EXPECT_EQ(merge(desired(3), told)["phase"], "degraded");
-    EXPECT_EQ(merge(desired(3), told)["members"].size(), 3U);
+    auto reported = answers(3);
+    reported.pop_back();
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "degraded");
+    EXPECT_EQ(merge(desired(3), reported)["members"].size(), 3U);
 }
 
 TEST(Merge, OwnNewsWinOverWhatOthersSaw) {
-    auto told = answers(3);
-    told[2]["self"]["ready"] = false;
-    told[2]["self"]["phase"] = "setting-aside";
-    const Json status = merge(desired(3), told);
+    auto reported = answers(3);
+    reported[2]["self"]["ready"] = false;
+    reported[2]["self"]["phase"] = "setting-aside";
+    const Json status = merge(desired(3), reported);
     EXPECT_EQ(status["members"][2]["ready"], false);
     EXPECT_EQ(status["members"][2]["phase"], "setting-aside");
     EXPECT_EQ(status["phase"], "degraded");
 }
 
 // The program that prints the status can look it up all the same.
-TEST(Merge, WhomOneOtherCannotLookUpDoesNotResolve) {
+TEST(Merge, AReplicaThatOnePeerCannotLookUpDoesNotResolve) {
     std::vector<Json> answers{answer(0, 3), answer(1, 3), answer(2, 3)};
     EXPECT_EQ(render_status(merge({}, answers), Colour::none).find("DNS"), std::string::npos);
     answers[2]["view"]["members"][1]["resolves"] = false;
@@ -125,17 +125,17 @@ TEST(Merge, ACertificateThatHasExpiredIsSaidAndTheClusterIsNotSteady) {
 }
 
 TEST(Merge, MembershipIsNotAnAgentsOwnToSay) {
-    auto told = answers(3);
-    told[2]["self"]["ready"] = false;
-    told[2]["self"]["role"] = "none";
-    EXPECT_EQ(merge(desired(3), told)["members"][2]["role"], "voter");
+    auto reported = answers(3);
+    reported[2]["self"]["ready"] = false;
+    reported[2]["self"]["role"] = "none";
+    EXPECT_EQ(merge(desired(3), reported)["members"][2]["role"], "voter");
 }
 
 TEST(Merge, ALearnerOrAnotherNumberOfVotersIsNotSteady) {
-    auto told = answers(3);
-    for (Json& one : told)
+    auto reported = answers(3);
+    for (Json& one : reported)
         one["view"]["learners"] = 1;
-    EXPECT_EQ(merge(desired(3), told)["phase"], "degraded");
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "degraded");
     EXPECT_EQ(merge(desired(5), answers(3))["phase"], "degraded");
     EXPECT_EQ(merge(desired(1), answers(3))["phase"], "degraded");
 }
@@ -149,41 +149,41 @@ TEST(Merge, AnAgentOnItsWayOutIsNotSteady) {
 }
 
 TEST(Merge, WorkInHandIsNamed) {
-    auto told = answers(3);
-    told[0]["view"]["cluster_phase"] = "growing";
-    EXPECT_EQ(merge(desired(3), told)["phase"], "growing");
-    told[0]["view"]["cluster_phase"] = "following";
-    told[0]["view"]["repair"] = "verifying";
-    EXPECT_EQ(merge(desired(3), told)["phase"], "degraded");
+    auto reported = answers(3);
+    reported[0]["view"]["cluster_phase"] = "growing";
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "growing");
+    reported[0]["view"]["cluster_phase"] = "following";
+    reported[0]["view"]["repair"] = "verifying";
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "degraded");
 }
 
 TEST(Merge, OneThatParkedTheClusterComesBeforeOneThatParkedItself) {
-    auto told = answers(3);
-    told[0]["view"]["parked"] = {{"reason", "own"}, {"next_step", "n"}, {"replica", 0}};
-    told[1]["view"]["parked"] = {{"reason", "all"}, {"next_step", "n"}, {"replica", nullptr}};
-    const Json status = merge(desired(3), told);
+    auto reported = answers(3);
+    reported[0]["view"]["parked"] = {{"reason", "own"}, {"next_step", "n"}, {"replica", 0}};
+    reported[1]["view"]["parked"] = {{"reason", "all"}, {"next_step", "n"}, {"replica", nullptr}};
+    const Json status = merge(desired(3), reported);
     EXPECT_EQ(status["phase"], "parked");
     EXPECT_EQ(status["parked"]["reason"], "all");
 }
 
 TEST(Merge, AReplicaThatParkedItselfComesBeforeTheQuorumThatIsLostWithoutIt) {
-    auto told = answers(3);
-    told[0]["view"]["parked"] = {{"reason", "lost"}, {"next_step", "n"}, {"replica", nullptr}};
-    told[0]["view"]["quorum_lost"] = true;
-    told[1]["view"]["parked"] = {{"reason", "own"}, {"next_step", "n"}, {"replica", 1}};
-    EXPECT_EQ(merge(desired(3), told)["parked"]["reason"], "own");
+    auto reported = answers(3);
+    reported[0]["view"]["parked"] = {{"reason", "lost"}, {"next_step", "n"}, {"replica", nullptr}};
+    reported[0]["view"]["quorum_lost"] = true;
+    reported[1]["view"]["parked"] = {{"reason", "own"}, {"next_step", "n"}, {"replica", 1}};
+    EXPECT_EQ(merge(desired(3), reported)["parked"]["reason"], "own");
 }
 
 TEST(Merge, QuorumIsNotLostWhileAMemberServes) {
-    auto told = answers(3);
-    told[0]["view"]["quorum_lost"] = true;
-    EXPECT_EQ(merge(desired(3), told)["quorum_lost"], false);
-    for (Json& one : told) {
+    auto reported = answers(3);
+    reported[0]["view"]["quorum_lost"] = true;
+    EXPECT_EQ(merge(desired(3), reported)["quorum_lost"], false);
+    for (Json& one : reported) {
         one["view"]["quorum_lost"] = true;
         one["self"]["ready"] = false;
     }
-    EXPECT_EQ(merge(desired(3), told)["quorum_lost"], true);
-    EXPECT_EQ(merge(desired(3), told)["phase"], "quorum-lost");
+    EXPECT_EQ(merge(desired(3), reported)["quorum_lost"], true);
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "quorum-lost");
 }
 
 TEST(Merge, ZeroDesiredIsPausedAndKeepsItsLineage) {
@@ -197,9 +197,9 @@ TEST(Merge, ZeroDesiredIsPausedAndKeepsItsLineage) {
 }
 
 TEST(Merge, AnAgentThatKnowsNothingYetIsLeftOut) {
-    auto told = answers(3);
-    told.push_back(Json::object());
-    EXPECT_EQ(merge(desired(3), told)["phase"], "steady");
+    auto reported = answers(3);
+    reported.push_back(Json::object());
+    EXPECT_EQ(merge(desired(3), reported)["phase"], "steady");
 }
 
 std::vector<Json> naming(std::uint32_t holder, const std::vector<std::uint32_t>& tellers) {
@@ -209,7 +209,7 @@ std::vector<Json> naming(std::uint32_t holder, const std::vector<std::uint32_t>&
     return all;
 }
 
-TEST(Merge, AuthorityIsTheHoldersToTell) {
+TEST(Merge, AuthorityIsReportedByTheHolder) {
     EXPECT_EQ(authority_in(naming(1, {1})), Ordinal{1});
     EXPECT_EQ(authority_in(answers(3)), std::nullopt);
 }
@@ -218,7 +218,7 @@ TEST(Merge, AuthorityThatItsHolderGaveBackIsFreeHoweverLongAnotherRemembersIt) {
     EXPECT_EQ(authority_in(naming(1, {0, 2})), std::nullopt);
 }
 
-TEST(Merge, OfAHolderThatDoesNotAnswerTheOthersTell) {
+TEST(Merge, PeersReportAHolderThatDoesNotAnswer) {
     std::vector<Json> all = naming(1, {0});
     all.erase(all.begin() + 1);
     all.push_back(Json::object());  // it has just started, and knows nothing yet
@@ -226,11 +226,11 @@ TEST(Merge, OfAHolderThatDoesNotAnswerTheOthersTell) {
 }
 
 TEST(Await, ALostQuorumStaysLostWhileParked) {
-    auto told = answers(1);
-    told[0]["self"]["ready"] = false;
-    told[0]["view"]["quorum_lost"] = true;
-    told[0]["view"]["parked"] = {{"reason", "r"}, {"next_step", "n"}, {"replica", nullptr}};
-    const Json status = merge(desired(3), told);
+    auto reported = answers(1);
+    reported[0]["self"]["ready"] = false;
+    reported[0]["view"]["quorum_lost"] = true;
+    reported[0]["view"]["parked"] = {{"reason", "r"}, {"next_step", "n"}, {"replica", nullptr}};
+    const Json status = merge(desired(3), reported);
     EXPECT_TRUE(has_come({"quorum-lost", std::nullopt}, status));
     EXPECT_TRUE(has_come({"parked", std::nullopt}, status));
     EXPECT_FALSE(has_come({"steady", std::nullopt}, status));
@@ -243,12 +243,12 @@ TEST(Await, TheNumberMustBeTheDesiredOne) {
 }
 
 TEST(Ordered, TheNextMayStartWhenThisOneIsReadyOrCanGoNoFurtherAlone) {
-    Json told = answer(0, 3);
-    EXPECT_TRUE(next_may_start(told.dump()));
-    told["self"]["ready"] = false;
-    EXPECT_FALSE(next_may_start(told.dump()));
-    told["self"]["awaits_peers"] = true;
-    EXPECT_TRUE(next_may_start(told.dump()));
+    Json reported = answer(0, 3);
+    EXPECT_TRUE(next_may_start(reported.dump()));
+    reported["self"]["ready"] = false;
+    EXPECT_FALSE(next_may_start(reported.dump()));
+    reported["self"]["awaits_peers"] = true;
+    EXPECT_TRUE(next_may_start(reported.dump()));
     EXPECT_FALSE(next_may_start("{}"));
     EXPECT_FALSE(next_may_start("not JSON"));
 }
@@ -263,13 +263,13 @@ TEST(Render, ShowsLeaderAndLag) {
 }
 
 TEST(Render, ShowsControlPlanesWhereThereAreSome) {
-    std::vector<Json> told = answers(3);
-    told[0]["self"]["control_plane"] = {
+    std::vector<Json> reported = answers(3);
+    reported[0]["self"]["control_plane"] = {
         {"running", true}, {"pid", 7}, {"exits", 0}, {"last_exit", ""}};
-    told[1]["self"]["control_plane"] = {
+    reported[1]["self"]["control_plane"] = {
         {"running", false}, {"pid", nullptr}, {"exits", 1}, {"last_exit", "x"}};
-    told[2]["self"]["control_plane"] = nullptr;
-    const std::string text = render_status(merge(desired(3), told), Colour::none);
+    reported[2]["self"]["control_plane"] = nullptr;
+    const std::string text = render_status(merge(desired(3), reported), Colour::none);
     EXPECT_NE(text.find("CLIENT               CONTROL-PLANE\n"), std::string::npos) << text;
     EXPECT_NE(text.find("https://127.0.0.1:1  runs\n"), std::string::npos) << text;
     EXPECT_NE(text.find("https://127.0.0.1:1  down, 1 exit\n"), std::string::npos) << text;

@@ -50,14 +50,14 @@ MemberStatus serving(std::uint32_t ordinal) {
     return status;
 }
 
-Json told(const State& state, const StatusExtras& extras) {
+Json status_from(const State& state, const StatusExtras& extras) {
     return Json::parse(status_json(state, extras));
 }
 
 TEST(Status, BeforeTheFirstEventThereIsNothingToSay) { EXPECT_EQ(status_json({}, {}), "{}"); }
 
 TEST(Status, OwnPartIsFirstHand) {
-    const Json json = told(state_of_three(), {.etcd_pid = 77, .latest = {{0, serving(0)}}});
+    const Json json = status_from(state_of_three(), {.etcd_pid = 77, .latest = {{0, serving(0)}}});
     const Json& self = json["self"];
     EXPECT_EQ(self["agent_pid"], ::getpid());
     EXPECT_EQ(self["etcd_pid"], 77);
@@ -72,9 +72,9 @@ TEST(Status, OwnPartIsFirstHand) {
 
 TEST(Status, AMemberThatAnotherProgramAddedIsListedWithItsAddress) {
     State state = state_of_three();
-    EXPECT_EQ(told(state, {})["view"]["other_members"], Json::array());
+    EXPECT_EQ(status_from(state, {})["view"]["other_members"], Json::array());
     state.facts.own_list->members.push_back({MemberId{0xbeef}, "", {"http://10.0.0.9:2380"}, true});
-    const Json others = told(state, {})["view"]["other_members"];
+    const Json others = status_from(state, {})["view"]["other_members"];
     EXPECT_EQ(others, Json::array({{{"member_id", "beef"},
                                     {"name", ""},
                                     {"role", "learner"},
@@ -83,40 +83,41 @@ TEST(Status, AMemberThatAnotherProgramAddedIsListedWithItsAddress) {
               "member beef belongs to no replica: learner at http://10.0.0.9:2380\n");
 }
 
-TEST(Status, CertificatesAreTheOwnAgentsToTell) {
-    const Json quiet = told(state_of_three(), {})["self"];
+TEST(Status, CertificatesAreReportedByTheOwnAgent) {
+    const Json quiet = status_from(state_of_three(), {})["self"];
     EXPECT_TRUE(quiet["certificate"].is_null());
     EXPECT_EQ(quiet["etcd_trusts"], Json::array());
     const Json self =
-        told(state_of_three(), {.etcd_trusts = {"0123456789abcdef"},
-                                .certificate = "certificate ca.crt expires soon"})["self"];
+        status_from(state_of_three(), {.etcd_trusts = {"0123456789abcdef"},
+                                       .certificate = "certificate ca.crt expires soon"})["self"];
     EXPECT_EQ(self["certificate"], "certificate ca.crt expires soon");
     EXPECT_EQ(self["etcd_trusts"], Json({"0123456789abcdef"}));
 }
 
-TEST(Status, AControlPlaneIsTheOwnAgentsToTellWhereOneIsWanted) {
-    EXPECT_TRUE(told(state_of_three(), {})["self"]["control_plane"].is_null());
+TEST(Status, AControlPlaneIsReportedByTheOwnAgentWhereOneIsWanted) {
+    EXPECT_TRUE(status_from(state_of_three(), {})["self"]["control_plane"].is_null());
     StatusExtras extras;
     extras.control_plane = ControlPlaneReport{true, 88, 2, "ended by itself, signal 9"};
-    Json json = told(state_of_three(), extras);
+    Json json = status_from(state_of_three(), extras);
     EXPECT_EQ(json["self"]["control_plane"], (Json{{"running", true},
                                                    {"pid", 88},
                                                    {"exits", 2},
                                                    {"last_exit", "ended by itself, signal 9"}}));
     extras.control_plane = ControlPlaneReport{};
-    json = told(state_of_three(), extras);
+    json = status_from(state_of_three(), extras);
     EXPECT_EQ(json["self"]["control_plane"]["running"], false);
     EXPECT_TRUE(json["self"]["control_plane"]["pid"].is_null());
 }
 
 TEST(Status, AnEtcdThatDoesNotStayUpSaysHowItEnded) {
     State state = state_of_three();
-    EXPECT_TRUE(told(state, {})["self"]["etcd_exit"].is_null());
+    EXPECT_TRUE(status_from(state, {})["self"]["etcd_exit"].is_null());
     state.facts.etcd_running = false;
     state.facts.last_exit = ChildExit{ExitClass::unknown, 1, 0, "discovery failed"};
-    EXPECT_TRUE(told(state, {})["self"]["etcd_exit"].is_null()) << "it was asked to stop";
+    EXPECT_TRUE(status_from(state, {})["self"]["etcd_exit"].is_null()) << "it was asked to stop";
     state.process.failures = 1;
-    EXPECT_EQ(told(state, {})["self"]["etcd_exit"], "etcd ended with status 1: discovery failed");
+    EXPECT_EQ(status_from(state, {})["self"]["etcd_exit"],
+              "etcd ended with status 1: discovery failed");
 }
 
 TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
@@ -128,19 +129,19 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     StatusExtras extras;
     extras.former_data.kept = {kept, kept};
     extras.former_data.deleted = {{kept, "the volume was full"}};
-    const Json self = told(state_of_three(), extras)["self"];
+    const Json self = status_from(state_of_three(), extras)["self"];
     EXPECT_EQ(self["set_aside"]["kept"][0]["epoch"], 2);
     EXPECT_EQ(cli::render_set_aside(Json::array({self})),
               "quorate-0: former data is kept in " + kept.path.string() +
                   " and 1 more, 6.0 MiB; see quorate set-aside list\n"
                   "quorate-0: deleted the former data " +
                   kept.path.string() + ": the volume was full\n");
-    EXPECT_EQ(cli::render_set_aside(Json::array({told(state_of_three(), {})["self"]})), "");
+    EXPECT_EQ(cli::render_set_aside(Json::array({status_from(state_of_three(), {})["self"]})), "");
 }
 
 TEST(Status, OthersAreTheListAndTheNewestAnswers) {
-    const Json json = told(state_of_three(),
-                           {.latest = {{0, serving(0)}, {1, serving(1)}}, .authority = Ordinal{1}});
+    const Json json = status_from(
+        state_of_three(), {.latest = {{0, serving(0)}, {1, serving(1)}}, .authority = Ordinal{1}});
     const Json& view = json["view"];
     EXPECT_EQ(view["voters"], 2);
     EXPECT_EQ(view["learners"], 1);
@@ -155,7 +156,7 @@ TEST(Status, OthersAreTheListAndTheNewestAnswers) {
 TEST(Status, ASilentMemberOutsideOfAllListsIsNamedByTheRecord) {
     State state = state_of_three();
     state.facts.own_list.reset();
-    const Json members = told(state, {.latest = {{0, serving(0)}}})["view"]["members"];
+    const Json members = status_from(state, {.latest = {{0, serving(0)}}})["view"]["members"];
     EXPECT_EQ(members[1]["member_id"], "a1");
     EXPECT_EQ(members[1]["ready"], false);
 }
@@ -164,14 +165,14 @@ TEST(Status, WithoutQuorumAndDnsTheNextStepIsToMendDns) {
     State state = state_of_three();
     state.cluster.phase = ClusterPhase::parked;
     state.cluster.next_step = "run: quorate recover plan";
-    EXPECT_EQ(told(state, {})["view"]["parked"]["next_step"], "run: quorate recover plan");
-    EXPECT_EQ(told(state, {})["view"]["parked"]["command"],
+    EXPECT_EQ(status_from(state, {})["view"]["parked"]["next_step"], "run: quorate recover plan");
+    EXPECT_EQ(status_from(state, {})["view"]["parked"]["command"],
               (std::vector<std::string>{"quorate", "recover", "plan"}));
     StatusExtras extras;
     extras.latest[1].unresolved = extras.latest[2].unresolved = true;
-    const Json view = told(state, extras)["view"];
+    const Json view = status_from(state, extras)["view"];
     EXPECT_EQ(view["parked"]["next_step"],
-              "mend DNS first: replica 0 cannot look up quorate-1, quorate-2");
+              "fix DNS first: replica 0 cannot look up quorate-1, quorate-2");
     EXPECT_EQ(view["members"][0]["resolves"], true);
     EXPECT_EQ(view["members"][1]["resolves"], false);
 }
@@ -179,31 +180,31 @@ TEST(Status, WithoutQuorumAndDnsTheNextStepIsToMendDns) {
 TEST(Status, AReplicaWhoseEtcdEndedIsNotReadyWhateverWasAnsweredLast) {
     State state = state_of_three();
     state.facts.etcd_running = false;
-    EXPECT_EQ(told(state, {.latest = {{0, serving(0)}}})["self"]["ready"], false);
+    EXPECT_EQ(status_from(state, {.latest = {{0, serving(0)}}})["self"]["ready"], false);
 }
 
 // Otherwise OrderedReady would wait for ever, because one of three can never serve.
 TEST(Status, OneOfThreeWaitsForItsPeersAndTwoOfThreeDoNot) {
     State state = state_of_three();
-    EXPECT_EQ(told(state, {})["self"]["awaits_peers"], true);
-    EXPECT_EQ(told(state, {.latest = {{0, serving(0)}}})["self"]["awaits_peers"], false);
+    EXPECT_EQ(status_from(state, {})["self"]["awaits_peers"], true);
+    EXPECT_EQ(status_from(state, {.latest = {{0, serving(0)}}})["self"]["awaits_peers"], false);
     state.facts.settings.self = Ordinal{1};
-    EXPECT_EQ(told(state, {})["self"]["awaits_peers"], false);
+    EXPECT_EQ(status_from(state, {})["self"]["awaits_peers"], false);
     state.facts.settings.self = Ordinal{0};
     state.facts.etcd_running = false;
-    EXPECT_EQ(told(state, {})["self"]["awaits_peers"], false);
+    EXPECT_EQ(status_from(state, {})["self"]["awaits_peers"], false);
 }
 
 TEST(Status, PhasesAreTheWordsOfTheDocument) {
     State state = state_of_three();
-    EXPECT_EQ(told(state, {})["view"]["cluster_phase"], "following");
+    EXPECT_EQ(status_from(state, {})["view"]["cluster_phase"], "following");
     state.facts.record->stage = RecordStage::forming;
-    EXPECT_EQ(told(state, {})["view"]["cluster_phase"], "forming");
+    EXPECT_EQ(status_from(state, {})["view"]["cluster_phase"], "forming");
     state.facts.desired->replicas = 0;
-    EXPECT_EQ(told(state, {})["view"]["cluster_phase"], "paused");
+    EXPECT_EQ(status_from(state, {})["view"]["cluster_phase"], "paused");
     state.cluster.phase = ClusterPhase::parked;
     state.cluster.reason = "a majority is gone";
-    const Json parked = told(state, {})["view"];
+    const Json parked = status_from(state, {})["view"];
     EXPECT_EQ(parked["cluster_phase"], "parked");
     EXPECT_EQ(parked["quorum_lost"], true);
     EXPECT_EQ(parked["parked"]["reason"], "a majority is gone");
@@ -215,13 +216,13 @@ TEST(Status, WhatOnlyAPersonCanMendIsParkedAlsoWhileMembersServe) {
     unreadable.facts.record_unreadable = "bad bytes";
     State failing = state_of_three();
     failing.replica.phase = ReplicaPhase::rebuilding;
-    EXPECT_TRUE(told(failing, {})["view"]["parked"].is_null()) << "it has only just begun";
+    EXPECT_TRUE(status_from(failing, {})["view"]["parked"].is_null()) << "it has only just begun";
     failing.replica.reason = "the rebuild failed: no bad bytes";
     State full = state_of_three();
     full.space.phase = SpacePhase::parked;
     full.space.reason = "bad bytes fill the database";
     for (const State& state : {unreadable, failing, full}) {
-        const Json view = told(state, {.etcd_pid = 77, .latest = {{0, serving(0)}}})["view"];
+        const Json view = status_from(state, {.etcd_pid = 77, .latest = {{0, serving(0)}}})["view"];
         EXPECT_EQ(view["cluster_phase"], "parked");
         const std::string reason = view["parked"]["reason"];
         EXPECT_NE(reason.find("bad bytes"), std::string::npos) << view;
@@ -232,7 +233,7 @@ TEST(Status, BytesThatAreNoTextDoNotHurt) {
     State state = state_of_three();
     state.replica.phase = ReplicaPhase::parked;
     state.replica.reason = "a file said \xff\xfe";
-    EXPECT_EQ(told(state, {})["view"]["parked"]["replica"], 0);
+    EXPECT_EQ(status_from(state, {})["view"]["parked"]["replica"], 0);
 }
 
 }  // namespace

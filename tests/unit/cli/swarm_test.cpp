@@ -18,7 +18,7 @@ SwarmOptions few(unsigned jobs) {
     return options;
 }
 
-const auto nobody_is_told = [](const SwarmReport&, const sim::RunVerdict&) {};
+const auto ignore_progress = [](const SwarmReport&, const sim::RunVerdict&) {};
 
 TEST(Swarm, SeedsAreARange) {
     EXPECT_EQ(parse_seeds("1..20000"), std::pair(std::uint64_t{1}, std::uint64_t{20000}));
@@ -29,8 +29,8 @@ TEST(Swarm, SeedsAreARange) {
 
 TEST(Swarm, LivesEachSeedOnceAndTheSameWithAnyNumberOfProcesses) {
     const std::atomic<bool> stop = false;
-    const SwarmReport alone = run_swarm(few(1), stop, nobody_is_told);
-    const SwarmReport together = run_swarm(few(3), stop, nobody_is_told);
+    const SwarmReport alone = run_swarm(few(1), stop, ignore_progress);
+    const SwarmReport together = run_swarm(few(3), stop, ignore_progress);
     EXPECT_EQ(alone.lives, 6U);
     EXPECT_EQ(together.lives, 6U);
     EXPECT_EQ(alone.digest, together.digest);
@@ -39,7 +39,7 @@ TEST(Swarm, LivesEachSeedOnceAndTheSameWithAnyNumberOfProcesses) {
     SwarmOptions others = few(1);
     others.first = 2;
     others.last = 7;
-    EXPECT_NE(run_swarm(others, stop, nobody_is_told).digest, alone.digest);
+    EXPECT_NE(run_swarm(others, stop, ignore_progress).digest, alone.digest);
 }
 
 TEST(Swarm, WhatWasFoundIsKeptWhenItIsStopped) {
@@ -63,7 +63,7 @@ TEST(Swarm, ALifeThatEndsItsProcessIsAFailureAndTheOthersGoOn) {
     SwarmOptions options = few(2);
     options.last = 20;
     options.core = &ends_some_processes;
-    const SwarmReport report = run_swarm(options, stop, nobody_is_told);
+    const SwarmReport report = run_swarm(options, stop, ignore_progress);
     EXPECT_EQ(report.lives, 20U);
     EXPECT_EQ(report.exit_code(), 12);
     EXPECT_GT(report.failures.size(), 0U);

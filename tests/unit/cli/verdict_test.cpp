@@ -31,11 +31,11 @@ sim::RunVerdict unsettled(std::uint64_t seed) {
     return verdict;
 }
 
-const std::string commit_told = std::string(" commit=") + commit();
+const std::string commit_field = std::string(" commit=") + commit();
 
 TEST(Verdict, ALifeSaysAllThatFindsItAgain) {
     EXPECT_EQ(verdict_line(life(7), 0.5, 364),
-              "PASS converged seed=7" + commit_told +
+              "PASS converged seed=7" + commit_field +
                   " virtual=236s events=5000 events/s=10000 digest=0000000000000abc new_cells=364");
 }
 
@@ -57,7 +57,7 @@ TEST(Verdict, ASwarmIsAsBadAsItsGravestLife) {
     report.events = 9'000;
     report.digest = 0xdef;
     EXPECT_EQ(verdict_line(report, 3),
-              "PASS seeds=4000 failed=0 parked=687" + commit_told +
+              "PASS seeds=4000 failed=0 parked=687" + commit_field +
                   " virtual=0.000y events=9000 events/s=3000 digest=0000000000000def new_cells=0");
     report.failures = {unsettled(3), broken(5), broken(8)};
     EXPECT_TRUE(verdict_line(report, 3).starts_with("FAIL safety S5 seed=5 seeds=4000 failed=3 "));

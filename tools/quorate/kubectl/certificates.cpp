@@ -29,8 +29,8 @@ struct CertificatesArguments : CommonArguments {
 };
 
 // The error of the first pod that failed.
-Result<void> all_did(const std::vector<Heard>& heard) {
-    for (const Heard& one : heard)
+Result<void> all_did(const std::vector<PodReply>& replies) {
+    for (const PodReply& one : replies)
         if (!one.said) return tl::unexpected(one.said.error());
     return {};
 }
@@ -81,7 +81,7 @@ class InPods final : public AuthorityPlace {
     }
     Result<std::vector<Ordinal>> outdated(const std::vector<std::string>& trusted) override {
         std::vector<Ordinal> found;
-        for (const Heard& one : statuses()) {
+        for (const PodReply& one : statuses()) {
             if (!one.said) return tl::unexpected(one.said.error());
             for (const Json& answer : json_in(*one.said))
                 if (trusts_others(answer["self"], trusted)) found.push_back(one.pod.ordinal);
@@ -93,7 +93,7 @@ class InPods final : public AuthorityPlace {
         const std::string pod = cluster_.name() + "-" + std::to_string(member.value);
         const std::string before = uid_now(member);
         const auto deleted = cluster_.kubectl({"delete", "pod", pod, "--wait=false"});
-        if (!deleted) return told(deleted.error(), cluster_.spoken());
+        if (!deleted) return print_failure(deleted.error(), cluster_.spoken());
         for (const auto until = deadline(); Clock::now() < until;) {
             const std::string now = uid_now(member);
             if (!now.empty() && now != before) return await_steady();
@@ -103,9 +103,9 @@ class InPods final : public AuthorityPlace {
                                          host::to_text(wait_) + "; repeat this command when it is");
     }
     std::string for_clients() const override {
-        return "clients need now, of Secret " + name_ +
+        return "clients now need, from Secret " + name_ +
                ":\n  ca.crt   both authorities\n  a certificate that ca.key signs; those of the "
-               "former authority end with the next step\n";
+               "former authority stop working at the next step\n";
     }
     std::string go_on() const override {
         return cluster_.command("certificates rotate") + " --authority --finish";
@@ -115,7 +115,7 @@ class InPods final : public AuthorityPlace {
     Clock::time_point deadline() const {
         return Clock::now() + std::chrono::microseconds(wait_.us);
     }
-    std::vector<Heard> statuses() const {
+    std::vector<PodReply> statuses() const {
         return cluster_.exec_everywhere({"quorate", "status", "--own"});
     }
     std::string uid_now(Ordinal member) const {
@@ -135,27 +135,27 @@ class InPods final : public AuthorityPlace {
 Exit list_certificates(const CertificatesArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto heard =
+    const auto replies =
         cluster->exec_everywhere({"quorate", "certificates", "list", "--output", "json"});
     Json all = Json::array();
     std::vector<std::vector<std::string>> rows = {
         {"POD", "FILE", "FOR", "SUBJECT", "FINGERPRINT", "SIGNED-BY", "ENDS"}};
     std::string silent;
-    for (const Heard& one : heard) {
+    for (const PodReply& one : replies) {
         if (!one.said) silent += silence_of(one, cluster->spoken()) + "\n";
-        Json told = one.said ? json_in(*one.said) : Json();
-        if (!told.is_object()) continue;
-        for (const Json& certificate : told["certificates"]) {
+        Json listing = one.said ? json_in(*one.said) : Json();
+        if (!listing.is_object()) continue;
+        for (const Json& certificate : listing["certificates"]) {
             rows.push_back({one.pod.name});
             for (const char* key :
                  {"file", "purpose", "subject", "fingerprint", "signed_by", "ends"})
                 rows.back().push_back(text_in(certificate, key));
         }
-        told["pod"] = one.pod.name;
-        all.push_back(std::move(told));
+        listing["pod"] = one.pod.name;
+        all.push_back(std::move(listing));
     }
     if (!printed(arguments, all)) std::cout << render_table(rows) << silent << std::flush;
-    return all.empty() && !heard.empty() ? Exit::unreachable : Exit::ok;
+    return all.empty() && !replies.empty() ? Exit::unreachable : Exit::ok;
 }
 
 Exit rotate_certificates(const CertificatesArguments& arguments) {
@@ -166,7 +166,7 @@ Exit rotate_certificates(const CertificatesArguments& arguments) {
     InPods place(*cluster, *wait);
     if (arguments.authority) return replace_authority(place, arguments.finish);
     if (const auto renewed = place.renew(AuthorityPlace::Which::all); !renewed)
-        return told(renewed.error(), cluster->spoken());
+        return print_failure(renewed.error(), cluster->spoken());
     std::cout << "every pod has new certificates; new connections use them, and nothing restarts"
               << std::endl;
     return Exit::ok;
@@ -178,17 +178,17 @@ void add_certificates(const Verb& program) {
     auto arguments = std::make_shared<CertificatesArguments>();
     const Verb verb =
         program.add_verb("certificates", "lists the certificates, or issues new ones");
-    const Verb listing = verb.add_verb("list", "purpose and expiry of each");
+    const Verb listing = verb.add_verb("list", "lists the purpose and expiry of each certificate");
     add_target(listing, *arguments);
     add_formats(listing, *arguments, Formats::machine);
     listing.runs([arguments] { return list_certificates(*arguments); });
-    const Verb rotating = verb.add_verb("rotate", "issues all certificates anew, with new keys");
+    const Verb rotating = verb.add_verb("rotate", "reissues all certificates with new keys");
     add_target(rotating, *arguments);
     rotating.add_flag("--authority", arguments->authority,
-                      "replaces the authority that signs them; pods restart one by one");
+                      "replaces the certificate authority; pods restart one by one");
     rotating
         .add_flag("--finish", arguments->finish,
-                  "with --authority: clients have the new files; ends the replacement")
+                  "with --authority: completes the replacement once clients have the new files")
         .needs("--authority");
     rotating.add_option("--wait", arguments->wait, "how long one step may take").show_default();
     rotating.runs([arguments] { return rotate_certificates(*arguments); });

@@ -66,8 +66,8 @@ std::string program_of(const CommonArguments& arguments) {
 
 void add_target_as(const std::string& name, const Verb& verb, CommonArguments& arguments) {
     verb.add_option(name, arguments.name,
-                    "of the StatefulSet, as [statefulset/]NAME; may be left out when the namespace "
-                    "has one of Quorate alone");
+                    "name of the StatefulSet, as [statefulset/]NAME; optional if the namespace has "
+                    "only one that runs Quorate");
     verb.add_option(
         "-n,--namespace",
         [&arguments](const std::string& value) {
@@ -82,7 +82,7 @@ void add_target_as(const std::string& name, const Verb& verb, CommonArguments& a
             },
             "as for kubectl");
     verb.add_option("--kubectl", arguments.program,
-                    "the kubectl to work through; else $KUBECTL, else the one in PATH");
+                    "kubectl binary; default: $KUBECTL, then kubectl from PATH");
     verb.add_option("--timeout", arguments.timeout, "how long one call of kubectl may take")
         .show_default();
 }
@@ -115,16 +115,16 @@ bool printed(const CommonArguments& arguments, const Json& json) {
     return true;
 }
 
-Exit told(const Failure& failure, const Spoken& spoken) {
+Exit print_failure(const Failure& failure, const Spoken& spoken) {
     const Exit exit = failure.kind == FailureKind::refused       ? Exit::refused
                       : failure.kind == FailureKind::unavailable ? Exit::unreachable
                                                                  : Exit::failed;
     return fail(exit, in_kubectls_words(text_of(failure), spoken));
 }
 
-std::string silence_of(const Heard& heard, const Spoken& spoken) {
-    return heard.pod.name +
-           " does not answer: " + in_kubectls_words(heard.said.error().what, spoken);
+std::string silence_of(const PodReply& reply, const Spoken& spoken) {
+    return reply.pod.name +
+           " does not answer: " + in_kubectls_words(reply.said.error().what, spoken);
 }
 
 // --- Finding it ----------------------------------------------------------------------------------
@@ -144,7 +144,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     if (!listed && listed.error().kind == FailureKind::refused &&
         listed.error().where == cluster.kubectl_.front())
         return tl::unexpected(fail(Exit::usage, listed.error()));  // kubectl cannot be run
-    if (!listed) return tl::unexpected(told(listed.error(), cluster.spoken_));
+    if (!listed) return tl::unexpected(print_failure(listed.error(), cluster.spoken_));
     const Json& all = (*listed)["items"];
     std::optional<Json> found;
     for (const Json& one : all)
@@ -152,17 +152,18 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
                                    : one["metadata"]["name"] == bare(arguments.name))
             found = one;
     if (!found) {
-        const std::string there = all.empty() ? "this namespace has none; another one: --namespace"
-                                              : "there are: " + names_of(all);
+        const std::string there = all.empty()
+                                      ? "this namespace has none; choose another with --namespace"
+                                      : "there are: " + names_of(all);
         return tl::unexpected(fail(
             Exit::usage, arguments.name.empty()
-                             ? "which StatefulSet of Quorate is meant: " + there
-                             : bare(arguments.name) + " is no StatefulSet of Quorate: " + there));
+                             ? "specify a Quorate StatefulSet: " + there
+                             : bare(arguments.name) + " is not a Quorate StatefulSet: " + there));
     }
     cluster.statefulset_ = std::move(*found);
     cluster.name_ = cluster.spoken_.name = cluster.statefulset_["metadata"]["name"];
     auto pods = cluster.pods_now();
-    if (!pods) return tl::unexpected(told(pods.error(), cluster.spoken_));
+    if (!pods) return tl::unexpected(print_failure(pods.error(), cluster.spoken_));
     cluster.pods_ = std::move(*pods);
     return cluster;
 }
@@ -296,16 +297,16 @@ Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
     return json_in(*text);
 }
 
-std::vector<Heard> Cluster::exec_everywhere(const Words& command) const {
+std::vector<PodReply> Cluster::exec_everywhere(const Words& command) const {
     // In parallel: nodes that hang delay this by one deadline, not by one each.
     std::vector<std::future<Result<std::string>>> asked;
     for (const Pod& pod : pods_)
         asked.push_back(
             std::async(std::launch::async, [this, &pod, &command] { return exec(pod, command); }));
-    std::vector<Heard> heard;
+    std::vector<PodReply> replies;
     for (std::size_t i = 0; i < pods_.size(); ++i)
-        heard.push_back({pods_[i], asked[i].get()});
-    return heard;
+        replies.push_back({pods_[i], asked[i].get()});
+    return replies;
 }
 
 }  // namespace quorate::cli::kubectl

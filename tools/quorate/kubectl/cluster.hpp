@@ -47,7 +47,7 @@ struct Pod {
 };
 
 // The output of the program in one pod, or why there is none.
-struct Heard {
+struct PodReply {
     Pod pod;
     Result<std::string> said;
 };
@@ -86,7 +86,7 @@ class Cluster {
     Result<Json> scale(const Json& statefulset, std::uint32_t replicas,
                        const Json& annotations) const;
     // The same in all pods in parallel. A pod that cannot be asked has the reason instead.
-    std::vector<Heard> exec_everywhere(const Words& command) const;
+    std::vector<PodReply> exec_everywhere(const Words& command) const;
     // Reads the objects again. Null: there is no such object.
     Result<Json> statefulset_now() const;
     Result<std::vector<Pod>> pods_now() const;
@@ -105,9 +105,9 @@ class Cluster {
 };
 
 // The line to print for a replica that did not answer.
-std::string silence_of(const Heard& heard, const Spoken& spoken);
+std::string silence_of(const PodReply& reply, const Spoken& spoken);
 
 // Prints why a call failed and returns the exit code: there was no answer, or it was refused.
-Exit told(const Failure& failure, const Spoken& spoken);
+Exit print_failure(const Failure& failure, const Spoken& spoken);
 
 }  // namespace quorate::cli::kubectl

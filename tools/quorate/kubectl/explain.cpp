@@ -39,9 +39,9 @@ api::Explained explained_in(const Json& json) {
 }
 
 // The last decisions of all replicas together, oldest first.
-std::vector<Json> last_of(const std::vector<Heard>& heard, const ExplainArguments& arguments) {
+std::vector<Json> last_of(const std::vector<PodReply>& replies, const ExplainArguments& arguments) {
     std::vector<Json> all;
-    for (const Heard& one : heard) {
+    for (const PodReply& one : replies) {
         if (!one.said) continue;
         for (Json decision : json_in(*one.said)) {
             if (!decision.is_object()) continue;
@@ -56,7 +56,7 @@ std::vector<Json> last_of(const std::vector<Heard>& heard, const ExplainArgument
     return all;
 }
 
-std::vector<Heard> ask(const Cluster& cluster, const ExplainArguments& arguments) {
+std::vector<PodReply> ask(const Cluster& cluster, const ExplainArguments& arguments) {
     if (!arguments.replica) return cluster.exec_everywhere(command_of(arguments));
     for (const Pod& pod : cluster.pods())
         if (pod.ordinal.value == *arguments.replica)
@@ -70,13 +70,13 @@ Exit explain(const ExplainArguments& arguments) {
                     "--event: every replica numbers its own events; name one with --replica");
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto heard = ask(*cluster, arguments);
-    if (heard.empty() && arguments.replica)
+    const auto replies = ask(*cluster, arguments);
+    if (replies.empty() && arguments.replica)
         return fail(Exit::usage, "--replica: " + cluster->name() + " has no replica " +
                                      std::to_string(*arguments.replica));
-    const bool any = std::any_of(heard.begin(), heard.end(),
-                                 [](const Heard& one) { return one.said.has_value(); });
-    const std::vector<Json> decisions = last_of(heard, arguments);
+    const bool any = std::any_of(replies.begin(), replies.end(),
+                                 [](const PodReply& one) { return one.said.has_value(); });
+    const std::vector<Json> decisions = last_of(replies, arguments);
     if (!printed(arguments, decisions)) {
         for (const Json& one : decisions)
             std::cout << render_whole(explained_in(one), Ordinal{one["replica"]});
@@ -88,24 +88,25 @@ Exit explain(const ExplainArguments& arguments) {
         }
         std::cout << std::flush;
     }
-    for (const Heard& one : heard)
+    for (const PodReply& one : replies)
         if (!one.said) warn(silence_of(one, cluster->spoken()));
-    return any || heard.empty() ? Exit::ok : Exit::unreachable;
+    return any || replies.empty() ? Exit::ok : Exit::unreachable;
 }
 
 }  // namespace
 
 void add_explain(const Verb& program) {
     auto arguments = std::make_shared<ExplainArguments>();
-    const Verb verb = program.add_verb("explain", "what was seen, decided and done, and why");
+    const Verb verb =
+        program.add_verb("explain", "shows what agents saw, decided and did, and why");
     add_target(verb, *arguments);
     add_formats(verb, *arguments, Formats::machine);
-    verb.add_option("--last", arguments->last, "how many decisions")
+    verb.add_option("--last", arguments->last, "number of decisions to show")
         .show_default()
         .in_range(1, 100'000);
-    verb.add_option("--event", arguments->event, "only this one, of --replica")
+    verb.add_option("--event", arguments->event, "show only this event; needs --replica")
         .excludes({"--last"});
-    verb.add_option("--replica", arguments->replica, "only of this one")
+    verb.add_option("--replica", arguments->replica, "show only this replica")
         .in_range(0U, limits::replicas_max - 1);
     verb.runs([arguments] { return explain(*arguments); });
 }

@@ -36,26 +36,27 @@ Result<std::string> fetch(const Cluster& cluster, const Pod& pod, const fs::path
     auto said = cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, fd);
     const bool kept = ::fsync(fd) == 0;
     ::close(fd);
-    Result<std::string> told = std::move(said);
-    if (told && !kept) told = unavailable("cannot be written", part);
-    if (told) {
+    Result<std::string> outcome = std::move(said);
+    if (outcome && !kept) outcome = unavailable("cannot be written", part);
+    if (outcome) {
         auto whole = journal::open_exported(part);
         if (!whole)
-            told = refused("did not arrive whole: " + whole.error().what + "; try again", pod.name);
+            outcome =
+                refused("arrived incomplete: " + whole.error().what + "; try again", pod.name);
         else if (::rename(part.c_str(), file.c_str()) != 0)
-            told = refused("cannot take its name: " + std::generic_category().message(errno), file);
+            outcome = refused("cannot be renamed: " + std::generic_category().message(errno), file);
         else
-            told = "records " + std::to_string((*whole)->first().value) + " to " +
-                   std::to_string((*whole)->last().value);
+            outcome = "records " + std::to_string((*whole)->first().value) + " to " +
+                      std::to_string((*whole)->last().value);
     }
-    if (!told) ::unlink(part.c_str());
-    return told;
+    if (!outcome) ::unlink(part.c_str());
+    return outcome;
 }
 
 Exit export_all(const ExportArguments& arguments) {
     std::error_code error;
     if (!fs::is_directory(arguments.directory, error))
-        return fail(Exit::usage, arguments.directory + ": is no directory; make it first");
+        return fail(Exit::usage, arguments.directory + ": is not a directory; create it first");
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     std::size_t meant = 0;
@@ -64,12 +65,12 @@ Exit export_all(const ExportArguments& arguments) {
         if (arguments.replica && pod.ordinal.value != *arguments.replica) continue;
         ++meant;
         const fs::path file = fs::path(arguments.directory) / (pod.name + ".journal");
-        const auto told = fetch(*cluster, pod, file);
-        if (told) {
+        const auto outcome = fetch(*cluster, pod, file);
+        if (outcome) {
             ++fetched;
-            std::cout << file.string() << ": " << *told << std::endl;
+            std::cout << file.string() << ": " << *outcome << std::endl;
         } else {
-            warn(silence_of({pod, told}, cluster->spoken()));
+            warn(silence_of({pod, outcome}, cluster->spoken()));
         }
     }
     if (meant == 0)
@@ -87,14 +88,15 @@ Exit export_all(const ExportArguments& arguments) {
 
 void add_journal(const Verb& program) {
     auto arguments = std::make_shared<ExportArguments>();
-    const Verb verb = program.add_verb("journal", "every decision and its reason");
+    const Verb verb = program.add_verb(
+        "journal", "fetches the journals, which hold every decision and its reason");
     const Verb exporting = verb.add_verb(
-        "export", "NAME-K.journal of each replica, for quorate replay on any machine");
+        "export", "saves NAME-K.journal of each replica, for quorate replay on any machine");
     arguments->timeout = "5m";  // a journal has up to 64 MiB
     add_target(exporting, *arguments);
     exporting.add_option("-o,--output", arguments->directory, "the directory to write to")
         .show_default();
-    exporting.add_option("--replica", arguments->replica, "only of this one")
+    exporting.add_option("--replica", arguments->replica, "show only this replica")
         .in_range(0U, limits::replicas_max - 1);
     exporting.runs([arguments] { return export_all(*arguments); });
 }

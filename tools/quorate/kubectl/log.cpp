@@ -27,7 +27,7 @@ Exit log(const LogArguments& arguments) {
         if (arguments.replica && pod.ordinal.value != *arguments.replica) continue;
         const auto said = cluster->exec(
             pod, {"quorate", "log", "--last", std::to_string(arguments.last)}, STDOUT_FILENO);
-        return said ? Exit::ok : told(said.error(), cluster->spoken());
+        return said ? Exit::ok : print_failure(said.error(), cluster->spoken());
     }
     return fail(Exit::usage, "--replica: " + cluster->name() + " has no replica " +
                                  std::to_string(arguments.replica.value_or(0)));
@@ -37,11 +37,12 @@ Exit log(const LogArguments& arguments) {
 
 void add_log(const Verb& program) {
     auto arguments = std::make_shared<LogArguments>();
-    const Verb verb = program.add_verb("log", "what a replica's etcd wrote last");
+    const Verb verb = program.add_verb("log", "prints the end of a replica's etcd log");
     add_target(verb, *arguments);
-    verb.add_option("--replica", arguments->replica, "whose; may be left out when there is one")
+    verb.add_option("--replica", arguments->replica,
+                    "replica number; optional if there is only one")
         .in_range(0U, limits::replicas_max - 1);
-    verb.add_option("--last", arguments->last, "how many lines")
+    verb.add_option("--last", arguments->last, "number of lines to show")
         .in_range(1U, log_lines_max)
         .show_default();
     verb.runs([arguments] { return log(*arguments); });

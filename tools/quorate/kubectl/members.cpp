@@ -53,12 +53,12 @@ Exit members(const CommonArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     const auto record = record_of(*cluster);
-    if (!record) return told(record.error(), cluster->spoken());
+    if (!record) return print_failure(record.error(), cluster->spoken());
     const auto list = list_of(*cluster);
     const Json roster = roster_of(cluster->name(), list ? *list : Json(), **record);
     if (!printed(arguments, roster)) std::cout << render_roster(roster) << std::flush;
     // The record alone is useful too: a recovery is based on it.
-    if (!list) return told(list.error(), cluster->spoken());
+    if (!list) return print_failure(list.error(), cluster->spoken());
     return Exit::ok;
 }
 
@@ -66,7 +66,8 @@ Exit members(const CommonArguments& arguments) {
 
 void add_members(const Verb& program) {
     auto arguments = std::make_shared<CommonArguments>();
-    const Verb verb = program.add_verb("members", "etcd's member list beside the cluster record");
+    const Verb verb =
+        program.add_verb("members", "compares etcd's member list with the cluster record");
     add_target(verb, *arguments);
     add_formats(verb, *arguments, Formats::machine);
     verb.runs([arguments] { return members(*arguments); });

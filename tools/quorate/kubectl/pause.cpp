@@ -19,7 +19,7 @@ std::string loses_data(const Json& statefulset) {
     for (const Json& volume : spec.value("/template/spec/volumes"_json_pointer, Json::array()))
         if (volume["name"] == "data" &&
             (volume.contains("emptyDir") || volume.contains("ephemeral")))
-            return "its data goes with its pods, which have no claims; save a snapshot, and "
+            return "its data is deleted with its pods, which have no claims; save a snapshot, and "
                    "install it anew with controlPlane.statefulSet.persistence.volumeClaim.enabled: "
                    "true";
     return {};
@@ -42,10 +42,10 @@ Exit pause(const CommonArguments& arguments) {
         return fail(Exit::refused, cluster->name() + " is not paused: " + why);
     const auto scaled = cluster->scale(
         cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
-    if (!scaled) return told(scaled.error(), cluster->spoken());
+    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
     std::cout << cluster->name() << " pauses: its " << cluster->replicas()
-              << " replicas stop, members and data stay; go on with " << cluster->command("resume")
-              << std::endl;
+              << " replicas stop, members and data stay; continue with "
+              << cluster->command("resume") << std::endl;
     return Exit::ok;
 }
 
@@ -74,7 +74,7 @@ Exit resume(const ResumeArguments& arguments) {
                                      "would remove members");
     const auto scaled =
         cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
-    if (!scaled) return told(scaled.error(), cluster->spoken());
+    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
     std::cout << cluster->name() << " goes on with " << *replicas << " replicas" << std::endl;
     return Exit::ok;
 }
@@ -86,9 +86,9 @@ void add_pause(const Verb& program) {
     const Verb pausing = program.add_verb("pause", "stops all replicas; members and data stay");
     add_target(pausing, *arguments);
     pausing.runs([arguments] { return pause(*arguments); });
-    const Verb resuming = program.add_verb("resume", "starts as many as there were");
+    const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");
     add_target(resuming, *arguments);
-    resuming.add_option("--replicas", arguments->replicas, "another number")
+    resuming.add_option("--replicas", arguments->replicas, "number of replicas to start instead")
         .in_range(1U, limits::replicas_max);
     resuming.runs([arguments] { return resume(*arguments); });
 }

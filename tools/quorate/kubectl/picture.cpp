@@ -13,9 +13,9 @@ namespace {
 using Row = std::vector<std::string>;
 
 // What the agent in the pod said; null when it cannot be read.
-Json answer_in(const Heard& heard) {
-    if (!heard.said) return nullptr;
-    const Json list = json_in(*heard.said);
+Json answer_in(const PodReply& reply) {
+    if (!reply.said) return nullptr;
+    const Json list = json_in(*reply.said);
     if (!list.is_array() || list.empty() || !list[0].contains("self")) return nullptr;
     return list[0];
 }
@@ -28,14 +28,14 @@ Json restarts_in(const Json& pod) {
     return nullptr;
 }
 
-Json pod_json(const Heard& heard, const Json& answer, const Spoken& spoken) {
-    const Json& object = heard.pod.object;
-    const std::string silent = heard.said ? "" : in_kubectls_words(heard.said.error().what, spoken);
+Json pod_json(const PodReply& reply, const Json& answer, const Spoken& spoken) {
+    const Json& object = reply.pod.object;
+    const std::string silent = reply.said ? "" : in_kubectls_words(reply.said.error().what, spoken);
     const auto at = [&](const char* pointer) {
         return object.is_object() ? object.value(Json::json_pointer(pointer), Json()) : Json();
     };
-    return {{"ordinal", heard.pod.ordinal.value},
-            {"name", heard.pod.name},
+    return {{"ordinal", reply.pod.ordinal.value},
+            {"name", reply.pod.name},
             {"uid", at("/metadata/uid")},
             {"phase", at("/status/phase")},
             {"deleted_at", at("/metadata/deletionTimestamp")},
@@ -43,7 +43,7 @@ Json pod_json(const Heard& heard, const Json& answer, const Spoken& spoken) {
             {"restarts", restarts_in(object)},
             {"created_at", at("/metadata/creationTimestamp")},
             {"answers", !answer.is_null()},
-            {"silent_because", heard.said ? answer.is_null() ? Json("its answer has an "
+            {"silent_because", reply.said ? answer.is_null() ? Json("its answer has an "
                                                                     "unknown form")
                                                              : Json()
                                           : Json(silent)}};
@@ -102,12 +102,13 @@ Row row_of(const Json& pod, const Json& member, const Json& authority, std::int6
 
 }  // namespace
 
-Json picture_of(const Json& statefulset, const std::vector<Heard>& heard, const Spoken& spoken) {
+Json picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
+                const Spoken& spoken) {
     Known known;
     known.desired = statefulset.value("/spec/replicas"_json_pointer, std::uint32_t{1});
     std::vector<Json> answers;
     Json pods = Json::array();
-    for (const Heard& one : heard) {
+    for (const PodReply& one : replies) {
         Json answer = answer_in(one);
         pods.push_back(pod_json(one, answer, spoken));
         if (!answer.is_null()) answers.push_back(std::move(answer));

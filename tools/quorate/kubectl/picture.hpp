@@ -8,9 +8,10 @@
 
 namespace quorate::cli::kubectl {
 
-// `heard`: for each replica, the output of `quorate status --own` in its pod. docs/kubernetes.md
+// `replies`: for each replica, the output of `quorate status --own` in its pod. docs/kubernetes.md
 // lists the fields.
-Json picture_of(const Json& statefulset, const std::vector<Heard>& heard, const Spoken& spoken);
+Json picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
+                const Spoken& spoken);
 
 enum class Width { normal, wide };
 // One line for each replica, with ages as of `now` (seconds since 1970).

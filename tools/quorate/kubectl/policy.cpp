@@ -83,7 +83,7 @@ std::string lost_of(const std::vector<Kept>& before, const std::vector<Json>& no
     for (const Kept& kept : before) {
         const Json* pod = find(now, kept.name);
         if (pod == nullptr) return kept.name + " is gone";
-        if ((*pod)["metadata"]["uid"] != kept.uid) return kept.name + " is another pod now";
+        if ((*pod)["metadata"]["uid"] != kept.uid) return kept.name + " was replaced by a new pod";
         if (restarts_of(*pod) != kept.restarts) return kept.name + " was restarted";
     }
     return "";

@@ -138,7 +138,7 @@ Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
                                          " has not taken all pods over yet; see kubectl describe "
                                          "statefulset " +
                                          cluster.name() + cluster.spoken().flags);
-    std::cout << "all " << kept.size() << " pods are the same and ran on" << std::endl;
+    std::cout << "all " << kept.size() << " pods are the same and kept running" << std::endl;
     return Exit::ok;
 }
 
@@ -148,7 +148,7 @@ Exit apply(const Cluster& cluster, const PolicyArguments& arguments,
     if (!wait) return Exit::usage;
     const std::string policy = in_kubernetes(arguments.policy);
     if (arguments.token != policy_token(cluster.statefulset(), policy))
-        return fail(Exit::refused, "the token is not of the present plan; run " +
+        return fail(Exit::refused, "the token does not match the current plan; run " +
                                        cluster.command("policy " + arguments.policy) + " again");
     const Json object = made_again(cluster.statefulset(), policy);
     if (auto can = can_be_created(cluster, object); !can)
@@ -161,7 +161,7 @@ Exit apply(const Cluster& cluster, const PolicyArguments& arguments,
         return fail(Exit::usage, saved.error());
     const std::string put_back =
         "kubectl create --filename " + file.string() + cluster.spoken().flags;
-    std::cout << "saved; should this end before it is done: " << put_back << std::endl;
+    std::cout << "saved; if this command is interrupted, run: " << put_back << std::endl;
 
     const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(wait->us);
     auto deleted = cluster.kubectl({"delete", "--raw", delete_path(cluster), "--filename", "-"},
@@ -174,8 +174,8 @@ Exit apply(const Cluster& cluster, const PolicyArguments& arguments,
         return now && (now->is_null() || (*now)["metadata"]["uid"] != uid);
     });
     if (!gone)
-        return fail(Exit::timed_out, "the deletion did not come to its end in " +
-                                         host::to_text(*wait) + "; once it has: " + put_back);
+        return fail(Exit::timed_out, "the deletion did not finish in " + host::to_text(*wait) +
+                                         "; once it has: " + put_back);
     std::cout << "deleted without its pods" << std::endl;
     std::string refusal;
     const bool created = eventually(until, [&] {
@@ -186,8 +186,9 @@ Exit apply(const Cluster& cluster, const PolicyArguments& arguments,
         return now && now->is_object();
     });
     if (!created)
-        return fail(Exit::failed, cluster.name() + " is deleted and was not created again: " +
-                                      refusal + "; its pods run on; put it back: " + put_back);
+        return fail(Exit::failed, cluster.name() +
+                                      " is deleted and was not created again: " + refusal +
+                                      "; its pods keep running; put it back: " + put_back);
     std::cout << "created again with " << policy << std::endl;
     return verify(cluster, kept, until);
 }
@@ -213,14 +214,14 @@ Exit policy(const PolicyArguments& arguments) {
 void add_policy(const Verb& program) {
     auto arguments = std::make_shared<PolicyArguments>();
     const Verb verb = program.add_verb(
-        "policy", "moves the StatefulSet to another podManagementPolicy; pods run on");
+        "policy", "moves the StatefulSet to another podManagementPolicy; pods keep running");
     for (const char* name : {"parallel", "ordered"}) {
         const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
         add_target(to, *arguments);
-        to.add_option("--apply", arguments->token, "the token of the plan: carries it out");
+        to.add_option("--apply", arguments->token, "token of the plan to carry out");
         to.add_option("--save", arguments->save, "directory for a copy of the StatefulSet")
             .show_default();
-        to.add_option("--wait", arguments->wait, "for the controllers to do their part")
+        to.add_option("--wait", arguments->wait, "how long to wait for the Kubernetes controllers")
             .show_default();
         to.runs([arguments, name] {
             arguments->policy = name;

@@ -15,9 +15,9 @@ struct RecoverArguments : CommonArguments {
 };
 
 // Why no agent did it: a refusal says more than a missing answer.
-Failure why_no_agent_did(const std::vector<Heard>& heard, const Cluster& cluster) {
+Failure why_no_agent_did(const std::vector<PodReply>& replies, const Cluster& cluster) {
     Failure last{FailureKind::unavailable, "no agent answers; see quorate status", cluster.name()};
-    for (const Heard& one : heard) {
+    for (const PodReply& one : replies) {
         if (one.said || !one.pod.object.is_object()) continue;
         if (one.said.error().kind == FailureKind::refused || last.kind != FailureKind::refused)
             last = one.said.error();
@@ -28,8 +28,9 @@ Failure why_no_agent_did(const std::vector<Heard>& heard, const Cluster& cluster
 Exit plan(const RecoverArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto heard = cluster->exec_everywhere({"quorate", "recover", "plan", "--output", "json"});
-    for (const Heard& one : heard) {
+    const auto replies =
+        cluster->exec_everywhere({"quorate", "recover", "plan", "--output", "json"});
+    for (const PodReply& one : replies) {
         if (!one.said) continue;
         Json plan = json_in(*one.said);
         if (!plan.is_object() || !plan.contains("survivors")) continue;
@@ -37,7 +38,7 @@ Exit plan(const RecoverArguments& arguments) {
             std::cout << render_recovery(plan, cluster->command("recover apply")) << std::flush;
         return Exit::ok;
     }
-    return told(why_no_agent_did(heard, *cluster), cluster->spoken());
+    return print_failure(why_no_agent_did(replies, *cluster), cluster->spoken());
 }
 
 // Sends the approval to all agents: any of them may be the one that rebuilds, and it happens only
@@ -45,12 +46,12 @@ Exit plan(const RecoverArguments& arguments) {
 Exit apply(const RecoverArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto heard =
+    const auto replies =
         cluster->exec_everywhere({"quorate", "recover", "apply", "--token", arguments.token});
     bool accepted = false;
-    for (const Heard& one : heard)
+    for (const PodReply& one : replies)
         accepted = accepted || one.said.has_value();
-    if (!accepted) return told(why_no_agent_did(heard, *cluster), cluster->spoken());
+    if (!accepted) return print_failure(why_no_agent_did(replies, *cluster), cluster->spoken());
     std::cout << "approved; " << cluster->command("status") << " says steady when it is done"
               << std::endl;
     return Exit::ok;
@@ -61,13 +62,14 @@ Exit apply(const RecoverArguments& arguments) {
 void add_recover(const Verb& program) {
     auto arguments = std::make_shared<RecoverArguments>();
     const Verb verb = program.add_verb("recover", "rebuilds a cluster that lost its quorum");
-    const Verb planned = verb.add_verb("plan", "what would be done and may be lost");
+    const Verb planned =
+        verb.add_verb("plan", "shows what a rebuild would do and what may be lost");
     add_target(planned, *arguments);
     add_formats(planned, *arguments, Formats::machine);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     add_target(applied, *arguments);
-    applied.add_option("--token", arguments->token, "printed by plan").required();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.runs([arguments] { return apply(*arguments); });
 }
 

@@ -66,7 +66,7 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     if (auto found = check_source(source); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
     const auto record = record_there(cluster);
-    if (!record) return tl::unexpected(told(record.error(), cluster.spoken()));
+    if (!record) return tl::unexpected(print_failure(record.error(), cluster.spoken()));
     auto preview = preview_restore(source, member, scratch.path());
     if (!preview) return tl::unexpected(preview.error());
     preview->plan.token = token_of(preview->plan, record->lineage.value, record->epoch.value);
@@ -169,20 +169,20 @@ Exit apply(const RestoreArguments& arguments) {
     RestorePlan& plan = prepared->preview.plan;
     if (plan.token != arguments.token)
         return fail(Exit::refused,
-                    "this is not the token of this snapshot and today's cluster; run kubectl "
+                    "the token does not match this snapshot and the current cluster; run kubectl "
                     "quorate restore plan");
     if (const auto member = forwarded_member(*cluster, scratch.path()))
         plan.served = member->client->status(seconds(10)).revision;
     std::cout << "sending the snapshot to replica 0; the cluster runs meanwhile" << std::endl;
     if (auto sent = upload(*cluster, plan, scratch); !sent)
-        return told(sent.error(), cluster->spoken());
+        return print_failure(sent.error(), cluster->spoken());
 
     std::cout << "stopping all replicas" << std::endl;
     const std::string order = to_text({plan.token, prepared->epoch});
     const auto stopped = cluster->scale(
         cluster->statefulset(), 0,
         {{restore_annotation, order}, {replicas_before_pause, std::to_string(replicas)}});
-    if (!stopped) return told(stopped.error(), cluster->spoken());
+    if (!stopped) return print_failure(stopped.error(), cluster->spoken());
     const auto until = Clock::now() + std::chrono::microseconds(wait->us);
     const std::string go_on = "; when they are gone, " + cluster->command("resume") +
                               " starts them, and the snapshot is restored";
@@ -191,9 +191,9 @@ Exit apply(const RestoreArguments& arguments) {
                     "some pods have not ended after " + host::to_text(*wait) + go_on);
     std::cout << "restoring, and starting all replicas" << std::endl;
     const auto now = cluster->statefulset_now();
-    if (!now) return told(now.error(), cluster->spoken());
+    if (!now) return print_failure(now.error(), cluster->spoken());
     const auto started = cluster->scale(*now, replicas, {{replicas_before_pause, nullptr}});
-    if (!started) return told(started.error(), cluster->spoken());
+    if (!started) return print_failure(started.error(), cluster->spoken());
     if (!await(until, [&] { return is_steady_after(arguments, prepared->epoch); }))
         return fail(Exit::timed_out, cluster->name() + " is not steady after " +
                                          host::to_text(*wait) + "; see " +
@@ -206,10 +206,10 @@ Exit apply(const RestoreArguments& arguments) {
 }
 
 void add_source(const Verb& verb, RestoreArguments& arguments) {
-    verb.add_option("source", arguments.source.place, "a store, or the file of a snapshot")
-        .required();
+    verb.add_option("source", arguments.source.place, "snapshot store or snapshot file").required();
     add_target(verb, arguments);
-    verb.add_option("--snapshot", arguments.source.name, "in that store; default: the newest");
+    verb.add_option("--snapshot", arguments.source.name,
+                    "snapshot in the store; default: the newest");
     verb.add_option("--identity", arguments.source.private_key, identity_help);
     add_moment(verb, arguments.moment, "--to");
 }
@@ -218,15 +218,15 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
-    const Verb verb = program.add_verb("restore", "takes a cluster back to a snapshot");
+    const Verb verb = program.add_verb("restore", "restores a cluster from a snapshot");
     const Verb planned = verb.add_verb("plan", "what would change");
     add_source(planned, *arguments);
     add_formats(planned, *arguments, Formats::machine);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     add_source(applied, *arguments);
-    applied.add_option("--token", arguments->token, "printed by plan").required();
-    applied.add_option("--wait", arguments->wait, "how long all of it may take").show_default();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
+    applied.add_option("--wait", arguments->wait, "timeout for the whole operation").show_default();
     applied.runs([arguments] { return apply(*arguments); });
 }
 

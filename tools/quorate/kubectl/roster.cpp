@@ -25,7 +25,7 @@ Json difference_of(const Json& entry, bool list_known) {
     if (!list_known || listed == recorded) return nullptr;
     if (listed.empty()) return "the record has it, etcd's list does not";
     if (recorded.empty()) return "etcd's list has it, the record does not";
-    return "the record has another identity than etcd's list";
+    return "the record and etcd's list have different identities";
 }
 
 }  // namespace

@@ -31,9 +31,9 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
         ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
     if (file.get() < 0) return fail(Exit::failed, failed("create", errno, part.path()).value());
     if (const auto said = cluster.exec(pod, command, file.get()); !said)
-        return told(said.error(), cluster.spoken());
+        return print_failure(said.error(), cluster.spoken());
     if (auto whole = revisions::unpack_snapshot(part.path(), to); !whole)
-        return fail(Exit::failed, "did not arrive whole: " + whole.error().what + "; try again");
+        return fail(Exit::failed, "arrived incomplete: " + whole.error().what + "; try again");
     std::cout << "written to " << to << "; to restore it: etcdutl snapshot restore " << to
               << std::endl;
     return Exit::ok;
@@ -51,7 +51,7 @@ Exit run_in_pod(const CommonArguments& arguments, Words words) {
     const std::string to = gets ? std::exchange(words.back(), "-") : "";
     words.insert(words.begin(), {"quorate", "snapshot"});
     if (gets) return download(*cluster, *first, words, to);
-    return told(cluster->become(*first, words), cluster->spoken());
+    return print_failure(cluster->become(*first, words), cluster->spoken());
 }
 
 bool is_in_pod(const std::string& store) { return store.starts_with(store::in_pod); }
@@ -76,9 +76,9 @@ Exit create(const CreateArguments& arguments) {
 }  // namespace
 
 void add_snapshot(const Verb& program) {
-    const Verb verb = program.add_verb("snapshot", "copies of the whole store");
+    const Verb verb = program.add_verb("snapshot", "takes and manages snapshots of etcd");
     auto arguments = std::make_shared<CreateArguments>();
-    const Verb created = verb.add_verb("create", "takes one from a pod that is ready");
+    const Verb created = verb.add_verb("create", "takes a snapshot from a ready pod");
     created.add_option("store", arguments->snapshot.store, store_help).required();
     add_target(created, *arguments);
     add_new_snapshot(created, arguments->snapshot);

@@ -144,7 +144,7 @@ void emit(const Json& json, std::size_t indent, std::string& text) {
 }  // namespace
 
 std::string in_kubectls_words(const std::string& text, const Spoken& spoken) {
-    const std::string whom = " " + spoken.name + spoken.flags;
+    const std::string target = " " + spoken.name + spoken.flags;
     std::string said;
     std::size_t at = 0;
     while (at < text.size()) {
@@ -154,7 +154,7 @@ std::string in_kubectls_words(const std::string& text, const Spoken& spoken) {
             continue;
         }
         if (const auto scaled = scale_at(text, at)) {
-            said += "kubectl scale statefulset" + whom + " --replicas " + scaled->second;
+            said += "kubectl scale statefulset" + target + " --replicas " + scaled->second;
             at = scaled->first;
             continue;
         }
@@ -165,7 +165,7 @@ std::string in_kubectls_words(const std::string& text, const Spoken& spoken) {
             said += text[at++];
             continue;
         }
-        said += "kubectl quorate " + text.substr(at + 8, length) + whom;
+        said += "kubectl quorate " + text.substr(at + 8, length) + target;
         at += 8 + length;
     }
     return said;

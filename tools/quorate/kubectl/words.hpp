@@ -1,4 +1,4 @@
-// Turns the messages of kubectl, the API server and the agents into text for people who use
+// Turns the messages of kubectl, the API server and the agents into text for users of
 // kubectl. Pure.
 #pragma once
 

@@ -15,7 +15,7 @@
 
 namespace quorate::test {
 
-inline std::vector<std::string> telling_lives(const std::filesystem::path& file) {
+inline std::vector<std::string> covering_lives(const std::filesystem::path& file) {
     std::vector<std::string> lives;
     std::ifstream in(file);
     for (std::string line; std::getline(in, line);)
@@ -32,27 +32,28 @@ inline std::size_t search_lives(
     std::ofstream out;
     if (anew) {
         out.open(file);
-        out << "# Lives that told something new (tests/support/telling_lives.hpp); written with "
+        out << "# Lives that covered something new (tests/support/covering_lives.hpp); written "
+               "with "
                "QUORATE_SEARCH=1.\n";
     }
-    std::size_t told = 0;
+    std::size_t useful = 0;
     const auto search = [&](const std::vector<std::string>& lives) {
         for (const std::string& life : lives) {
             if (missing == 0) return;
             const std::size_t left = missing_after(life);
             if (left < missing) {
-                ++told;
+                ++useful;
                 if (anew) out << life << std::endl;
             }
             missing = left;
         }
     };
-    if (!anew) search(telling_lives(file));
-    const std::size_t known = told;
+    if (!anew) search(covering_lives(file));
+    const std::size_t known = useful;
     search(all);
-    if (!anew && told > known)
-        std::cout << file << " is out of date: " << told - known
-                  << " other lives told something new. QUORATE_SEARCH=1 writes it anew.\n";
+    if (!anew && useful > known)
+        std::cout << file << " is out of date: " << useful - known
+                  << " other lives covered something new. QUORATE_SEARCH=1 writes it anew.\n";
     return missing;
 }
 
