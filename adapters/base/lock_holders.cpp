@@ -75,6 +75,15 @@ std::string lock_holders(const fs::path& directory) {
     return text;
 }
 
+std::vector<std::string> lock_holders_of_file(const fs::path& file) {
+    struct stat found {};
+    if (::stat(file.c_str(), &found) != 0) return {};
+    std::vector<std::string> names;
+    for (const pid_t holder : holders_of({place_of(found)}, ""))
+        names.push_back(name_of(holder));
+    return names;
+}
+
 pid_t flock_holder(int descriptor) {
     struct stat file {};
     if (::fstat(descriptor, &file) != 0) return 0;

@@ -26,7 +26,7 @@ class KineSource final : public Source {
     Result<void> open() {
         if (auto connected = connect(); !connected) return connected;
         const auto found = database_->number("SELECT count(*) FROM kine WHERE id = 0");
-        return found ? Result<void>()
+        return found ? run_all(database_->dialect().check_rights)
                      : refused("holds no table of kine: " + found.error().what, name_);
     }
 
@@ -81,6 +81,9 @@ class KineSource final : public Source {
             if (!count) return tl::unexpected(count.error());
             return *count != 0;
         });
+    }
+    Result<std::vector<std::string>> clients() override {
+        return persist<std::vector<std::string>>(Span{}, [&] { return database_->clients(); });
     }
 
   private:

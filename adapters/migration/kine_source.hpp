@@ -11,7 +11,7 @@
 namespace quorate::migration {
 
 // `connect`: opens another connection with the right to write. `name`: Source::name.
-// Refused: there is no table of kine.
+// Refused: there is no table of kine, or this user could not close and reopen it.
 Result<std::unique_ptr<Source>> kine_source(
     std::function<Result<std::unique_ptr<sql::Connection>>()> connect, std::string name);
 

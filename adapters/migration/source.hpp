@@ -46,6 +46,9 @@ class Source {
     // Takes writes again. Does nothing when it is not closed.
     virtual Result<void> reopen() = 0;
     virtual Result<bool> is_closed() = 0;
+
+    // The processes or sessions that are connected now, for people. etcd does not list them.
+    virtual Result<std::vector<std::string>> clients() { return {}; }
 };
 
 }  // namespace quorate::migration

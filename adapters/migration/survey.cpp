@@ -1,14 +1,28 @@
 #include "adapters/migration/survey.hpp"
 
+#include <cctype>
+#include <map>
 #include <system_error>
 
 #include "adapters/disk/bbolt.hpp"
+#include "adapters/migration/source.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::migration {
 namespace {
 
 constexpr std::size_t request_max = 1536 << 10;  // in bytes, unless --max-request-bytes is set
+
+// Each API server renews a key here every ten seconds [kubernetes
+// pkg/controlplane/reconcilers/lease.go UpdateLease].
+constexpr std::string_view api_server_prefix = "/registry/masterleases/";
+
+std::string folded(std::string name) {
+    name.erase(name.find_last_not_of(' ') + 1);
+    for (char& c : name)
+        c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    return name;
+}
 
 }  // namespace
 
@@ -32,6 +46,27 @@ Result<Survey> survey(const std::filesystem::path& copy) {
     if (!walked) return tl::unexpected(walked.error());
     found.too_large.assign(too_large.begin(), too_large.end());
     return found;
+}
+
+Result<Names> survey_names(const std::filesystem::path& copy) {
+    std::map<std::string, std::set<std::string>> live;  // by their folded name
+    const auto walked = disk::walk_db(copy, [&](const disk::DbRecord& record) {
+        if (record.bucket != "key") return;
+        const std::string key(revisions::user_key(record.value));
+        if (revisions::RecordKey(record.key).deletes)
+            live[folded(key)].erase(key);
+        else
+            live[folded(key)].insert(key);
+    });
+    if (!walked) return tl::unexpected(walked.error());
+    Names names;
+    for (const auto& [name, keys] : live) {
+        names.has_reserved |= keys.contains(unused_revision_key);
+        if (keys.size() > 1) names.alike.emplace_back(keys.begin(), keys.end());
+        if (!keys.empty() && name.starts_with(api_server_prefix))
+            names.api_servers.push_back(name.substr(api_server_prefix.size()));
+    }
+    return names;
 }
 
 }  // namespace quorate::migration

@@ -23,4 +23,15 @@ struct Survey {
 
 Result<Survey> survey(const std::filesystem::path& copy);
 
+// What the names of the live keys show.
+struct Names {
+    bool has_reserved = false;  // unused_revision_key, which a migration overwrites and deletes
+    // Groups of keys that differ only in case or trailing spaces, which MySQL takes for one name.
+    std::vector<std::vector<std::string>> alike;
+    std::vector<std::string> api_servers;  // the addresses that they have registered
+};
+
+// Keeps all names in memory.
+Result<Names> survey_names(const std::filesystem::path& copy);
+
 }  // namespace quorate::migration

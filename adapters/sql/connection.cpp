@@ -13,4 +13,11 @@ Result<std::int64_t> Connection::number(const std::string& statement) {
     return first.value_or(0);
 }
 
+Result<std::vector<std::string>> Connection::texts(const std::string& statement) {
+    std::vector<std::string> found;
+    const auto done = run(statement, [&](const Row& row) { found.emplace_back(row.bytes(0)); });
+    if (!done) return tl::unexpected(done.error());
+    return found;
+}
+
 }  // namespace quorate::sql

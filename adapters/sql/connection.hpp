@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/sql/dialect.hpp"
@@ -29,12 +30,16 @@ class Connection {
     // message is the database's own. Unavailable: the connection is lost.
     virtual Result<void> run(const std::string& statement, const See& see) = 0;
     virtual const Dialect& dialect() const = 0;
+    // The other processes or sessions that have the database open and that this user may see.
+    virtual Result<std::vector<std::string>> clients() = 0;
 
     Result<void> run(const std::string& statement) {
         return run(statement, [](const Row&) {});
     }
     // The first column of the first row; 0: there is none.
     Result<std::int64_t> number(const std::string& statement);
+    // The first column of every row.
+    Result<std::vector<std::string>> texts(const std::string& statement);
 };
 
 enum class Access { read, write };

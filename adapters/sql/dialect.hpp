@@ -24,6 +24,9 @@ struct Dialect {
     std::vector<std::string> close;
     std::vector<std::string> reopen;
     std::string is_closed;  // counts what `close` has made
+
+    // Fail, with the next step, when this user could not both close and reopen the table.
+    std::vector<std::string> check_rights;
 };
 
 // What kine reports when it writes to a table that is closed.

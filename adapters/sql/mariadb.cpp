@@ -135,8 +135,12 @@ class MariaDb final : public Connection {
                            "lock_wait_timeout = 10, SESSION net_write_timeout = 600");
             !set)
             return set;
-        // There is none. But where `close` is forbidden this fails, before anything is copied.
-        return run("DROP TRIGGER IF EXISTS quorate_probe");
+        // There is no such table, so this always fails. But both servers check the binary log
+        // first, which shows before the copy whether `close` is forbidden.
+        const auto probed =
+            run("CREATE TRIGGER quorate_probe BEFORE INSERT ON quorate_no_such_table FOR EACH ROW "
+                "BEGIN END");
+        return mysql_errno(connection) == no_trigger ? probed : Result<void>();
     }
 
     using Connection::run;
@@ -150,8 +154,19 @@ class MariaDb final : public Connection {
         return mysql_errno(connection) == 0 ? Result<void>() : failure();
     }
     const Dialect& dialect() const override { return mariadb_dialect(); }
+    Result<std::vector<std::string>> clients() override {
+        return texts(R"(
+            SELECT concat(account, ' (sessions: ', count(*), ')')
+            FROM (SELECT concat(user, '@', trim(TRAILING concat(':', substring_index(host, ':', -1))
+                                                FROM host)) AS account
+                  FROM information_schema.processlist
+                  WHERE db = database() AND id <> connection_id()) AS sessions
+            GROUP BY account ORDER BY account)");
+    }
 
   private:
+    static constexpr unsigned no_trigger = 1419;  // ER_BINLOG_CREATE_ROUTINE_NEED_SUPER
+
     struct Close {
         void operator()(MYSQL* connection) const { mysql_close(connection); }
         void operator()(MYSQL_RES* rows) const { mysql_free_result(rows); }
@@ -160,7 +175,6 @@ class MariaDb final : public Connection {
     tl::unexpected<Failure> failure() const {
         const unsigned code = mysql_errno(connection_.get());
         const std::string what = mysql_error(connection_.get());
-        constexpr unsigned no_trigger = 1419;  // ER_BINLOG_CREATE_ROUTINE_NEED_SUPER
         if (code == no_trigger)
             return refused(
                 "its binary log forbids triggers, which must refuse writes at the end; as an "

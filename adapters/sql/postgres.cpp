@@ -24,6 +24,17 @@ constexpr const char* await_inserts = R"(DO $$ DECLARE writer text; BEGIN
     END LOOP;
 END $$)";
 
+// The privilege TRIGGER is enough to create a trigger, but only the table's owner can drop it.
+constexpr const char* check_owner = R"(DO $$ DECLARE table_owner name; BEGIN
+    SELECT pg_get_userbyid(relowner) INTO table_owner FROM pg_class WHERE oid = 'kine'::regclass;
+    IF NOT pg_has_role(table_owner, 'USAGE') THEN
+        RAISE EXCEPTION 'user % does not own table kine, so it could not undo a migration; connect as %', current_user, table_owner;
+    ELSIF NOT has_schema_privilege(current_schema(), 'CREATE') THEN
+        RAISE EXCEPTION 'user % cannot create the function that makes table kine read-only; as an administrator run: GRANT CREATE ON SCHEMA % TO %',
+            current_user, quote_ident(current_schema()), quote_ident(current_user);
+    END IF;
+END $$)";
+
 const Dialect& postgres_dialect() {
     static const Dialect dialect = [] {
         Dialect one;
@@ -47,6 +58,7 @@ const Dialect& postgres_dialect() {
         one.is_closed =
             "SELECT count(*) FROM pg_trigger WHERE tgrelid = 'kine'::regclass AND tgname = "
             "'quorate_closed'";
+        one.check_rights = {check_owner};
         return one;
     }();
     return dialect;
@@ -158,6 +170,13 @@ class Postgres final : public Connection {
         return failure.empty() ? Result<void>() : refused(in_one_line(failure), address_);
     }
     const Dialect& dialect() const override { return postgres_dialect(); }
+    Result<std::vector<std::string>> clients() override {
+        return texts(R"(
+            SELECT concat(usename, '@' || host(client_addr), ' (sessions: ', count(*), ')')
+            FROM pg_stat_activity
+            WHERE datname = current_database() AND pid <> pg_backend_pid() AND usename IS NOT NULL
+            GROUP BY usename, client_addr ORDER BY 1)");
+    }
 
   private:
     std::string address_;

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "adapters/base/lock_holders.hpp"
 #include "adapters/sql/connection.hpp"
 
 namespace quorate::sql {
@@ -100,6 +101,8 @@ class Sqlite final : public Connection {
         return code == SQLITE_DONE ? Result<void>() : failure();
     }
     const Dialect& dialect() const override { return sqlite_dialect(); }
+    // In WAL mode, which kine uses, every connection holds a shared lock on the file.
+    Result<std::vector<std::string>> clients() override { return lock_holders_of_file(file_); }
 
   private:
     struct Close {

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "adapters/migration/kine_source.hpp"
+#include "adapters/migration/survey.hpp"
 #include "adapters/revisions/content.hpp"
 #include "tests/contract/migration/kine_table.hpp"
 
@@ -194,6 +195,8 @@ TEST_P(Servers, NamesAreComparedByTheirBytes) {
     const auto followed = source();
     ASSERT_TRUE(followed->copy(dir / "copy"));
     EXPECT_EQ(revisions::read_content(dir / "copy")->keys, 3U);
+    const std::vector<std::string> alike{"/role/A", "/role/a"};
+    EXPECT_EQ(must(survey_names(dir / "copy")).alike, std::vector(1, alike));
     EXPECT_TRUE(followed->news(Span{})) << "it is not compacted";
 }
 
@@ -204,6 +207,47 @@ TEST_P(Servers, TheReasonIsNamedWhenItCannotBeRead) {
     const auto no_table = kine_source([this] { return open(server->password()); }, "it");
     ASSERT_FALSE(no_table);
     EXPECT_EQ(no_table.error().what.find("holds no table of kine"), 0U) << no_table.error().what;
+}
+
+TEST_P(Servers, OtherSessionsAreListed) {
+    make_table();
+    const auto one = connect();
+    const auto another = connect();
+    const auto followed = source();
+    // The server ends closed sessions in the background.
+    EXPECT_TRUE(test::eventually([&] {
+        return must(followed->clients()) ==
+               std::vector<std::string>{"kine@127.0.0.1 (sessions: 2)"};
+    }));
+}
+
+TEST(Postgres, AUserIsRefusedUntilItCanCloseAndReopenTheTable) {
+    const auto server = test::make_database(DatabaseKind::postgres);
+    if (!server) GTEST_SKIP() << not_installed;
+    const auto admin = must(sql::open_postgres(server->address(), server->password()));
+    must(admin->run(create_table(DatabaseKind::postgres)));
+    for (const char* statement :
+         {"CREATE ROLE keeper", "ALTER TABLE kine OWNER TO keeper",
+          "CREATE USER guest PASSWORD 'guest'", "GRANT ALL ON kine, kine_id_seq TO guest",
+          "REVOKE CREATE ON SCHEMA public FROM PUBLIC"})
+        must(admin->run(statement));
+    const auto as_guest = [&] {
+        return kine_source(
+            [&] { return sql::open_postgres(server->address() + "&user=guest", "guest"); }, "kine");
+    };
+    auto source = as_guest();
+    ASSERT_FALSE(source);
+    EXPECT_TRUE(source.error().what.ends_with("connect as keeper")) << source.error().what;
+
+    must(admin->run("GRANT keeper TO guest"));
+    source = as_guest();
+    ASSERT_FALSE(source);
+    must(admin->run(source.error().what.substr(source.error().what.find("GRANT"))));
+
+    const auto allowed = must(as_guest());
+    must(allowed->close());
+    must(allowed->reopen());
+    must(admin->run(insert("a")));
 }
 
 TEST(MariaDb, ABinaryLogThatForbidsTriggersIsNamedBeforeTheCopy) {
