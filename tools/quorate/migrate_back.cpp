@@ -1,9 +1,11 @@
-// quorate migrate back: the content of the cluster as a new database for kine.
+// quorate migrate back: the content of the cluster as a database for kine or a snapshot of etcd.
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/migration/etcd_source.hpp"
+#include "adapters/revisions/content.hpp"
 #include "adapters/revisions/kine_writer.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
@@ -17,25 +19,54 @@ namespace {
 struct BackArguments {
     std::string dir = default_dir();
     std::string to;
+    std::string format = "sqlite";
 };
+
+void print_written(const std::string& to, std::uint64_t keys, Revision revision, const char* use) {
+    std::cout << to << ": " << render_keys(keys) << " at revision " << revision.value << ", for "
+              << use << std::endl;
+}
+
+Result<Revision> back_to_kine(const std::filesystem::path& copy, const std::string& to) {
+    const auto written = revisions::write_kine(copy, to);
+    if (!written) return tl::unexpected(written.error());
+    print_written(to, written->keys, written->revision, "kine with SQLite");
+    for (const std::string& key : written->renumbered)
+        warn(key + " has a new revision, because it shared one with another key");
+    return written->revision;
+}
+
+Result<Revision> back_to_etcd(const std::filesystem::path& copy, const std::string& to) {
+    const auto content = revisions::read_content(copy);
+    if (!content) return tl::unexpected(content.error());
+    const Scratch unfinished(to + ".unfinished");
+    std::error_code error;
+    std::filesystem::copy_file(copy, unfinished.path(),
+                               std::filesystem::copy_options::overwrite_existing, error);
+    if (error) return failed("write", error.value(), to);
+    if (auto synced = sync(unfinished.path()); !synced) return tl::unexpected(synced.error());
+    if (auto moved = move_durably(unfinished.path(), to); !moved)
+        return tl::unexpected(moved.error());
+    print_written(to, content->keys, content->revision, "etcdutl snapshot restore");
+    return content->revision;
+}
 
 Exit back(const BackArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    if (present(arguments.to))
+        return fail(Exit::refused, arguments.to + ": exists already; name a new file");
     const auto member = leading_member(layout, cluster_status(layout));
     if (!member) return fail(Exit::unreachable, member.error());
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member->client, layout.root());
     if (auto copied = source->copy(copy.path()); !copied) return fail(Exit::failed, copied.error());
-    const auto written = revisions::write_kine(copy.path(), arguments.to);
+    const auto written = arguments.format == "sqlite" ? back_to_kine(copy.path(), arguments.to)
+                                                      : back_to_etcd(copy.path(), arguments.to);
     if (!written)
         return fail(written.error().kind == FailureKind::refused ? Exit::refused : Exit::failed,
                     written.error());
-    std::cout << arguments.to << ": " << render_keys(written->keys) << " at revision "
-              << written->revision.value << ", for kine with SQLite" << std::endl;
-    for (const std::string& key : written->renumbered)
-        warn(key + " has a new revision, because it shared one with another key");
-    if (member->client->status(ask_deadline).revision > written->revision)
+    if (member->client->status(ask_deadline).revision > *written)
         warn(
             "clients have written to the cluster since; to keep that as well, stop them and write "
             "another file");
@@ -46,9 +77,13 @@ Exit back(const BackArguments& arguments) {
 
 void add_migrate_back(const Verb& migrate) {
     auto arguments = std::make_shared<BackArguments>();
-    const Verb verb = migrate.add_verb("back", "writes the content to a new state.db for kine");
+    const Verb verb = migrate.add_verb("back", "writes the content to a new file for kine or etcd");
     verb.add_option("--dir", arguments->dir, "of the cluster").show_default();
     verb.add_option("--to", arguments->to, "the file, which must not exist yet").required();
+    verb.add_option("--format", arguments->format,
+                    "sqlite: a state.db for kine; snapshot: for any etcd")
+        .one_of({"sqlite", "snapshot"})
+        .show_default();
     verb.runs([arguments] { return back(*arguments); });
 }
 
