@@ -12,11 +12,8 @@
 
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
-#include "adapters/clock/clock.hpp"
 #include "adapters/local/file_lock.hpp"
-#include "adapters/migration/survey.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
 #include "tools/cli/duration.hpp"
@@ -26,6 +23,7 @@
 #include "tools/quorate/interrupted.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/member.hpp"
+#include "tools/quorate/migrate_plan.hpp"
 #include "tools/quorate/migration_run.hpp"
 #include "tools/quorate/migration_source.hpp"
 #include "tools/quorate/migration_state.hpp"
@@ -36,8 +34,6 @@
 namespace quorate::cli {
 namespace {
 
-using Json = nlohmann::json;
-
 struct MigrateArguments {
     std::string dir = default_dir();
     std::string output = "text";
@@ -47,108 +43,12 @@ struct MigrateArguments {
     MigrationSource source;
 };
 
-// --- plan ------------------------------------------------------------------------------------
-
-// Else another cluster has taken it over.
-Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
-    const auto closed = source.is_closed();
-    if (!closed) return fail(Exit::usage, closed.error());
-    if (!*closed) return Exit::ok;
-    // An etcd is closed by the same alarm that it raises itself for damage.
-    const std::string doubt =
-        place.place.starts_with("http")
-            ? "; but if no migration ended there, its members' content differs: repair it first"
-            : "";
-    return fail(Exit::refused, source.name() +
-                                   ": refuses writes, as after a migration; to use it again: "
-                                   "quorate migrate abort " +
-                                   as_word(place.place) + doubt);
-}
-
-std::string token_of(const MigrationSource& source, const Json& status) {
-    Sha256 hash;
-    for (const std::string& part :
-         {source.place, text_in(status, "lineage"), plain_text(status["epoch"])})
-        hash.add(part + "\n");
-    return hex_of(hash.finish()).substr(0, 12);
-}
-
-std::string render(const migration::Survey& survey, const std::string& name, Span took,
-                   double writes, const std::string& apply) {
-    std::string text = name + ": " + render_keys(survey.content.keys) + " at revision " +
-                       std::to_string(survey.content.revision.value) + ", " +
-                       render_size(survey.size) + ", " + std::to_string(survey.leases) +
-                       (survey.leases == 1 ? " lease" : " leases") + "; " +
-                       std::to_string(static_cast<int>(writes + 0.5)) + " writes a second now\n";
-    for (const std::string& key : survey.too_large)
-        text += "larger than a request of etcd may be, so it can be read but not changed: " + key +
-                "\n";
-    return text + "It serves while it is copied, which took " +
-           std::to_string((took.us + 999'999) / 1'000'000) +
-           " s just now. At the end it stops taking writes for good, and the new etcd serves about "
-           "a second later.\n"
-           "Every revision stays as it is. The old data stays where it is.\n"
-           "To migrate: " +
-           apply + "\n";
-}
-
-Exit plan(const MigrateArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, "set it in the values of the chart"); !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone) return fail(Exit::refused, "a migration or restore of this cluster runs");
-    const Json status = cluster_status(layout);
-    if (const auto target = empty_cluster(layout, status); !target)
-        return fail(Exit::refused, target.error());
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(arguments.source, scratch.path());
-    if (!source) return fail(Exit::usage, source.error());
-    if (const Exit open = must_take_writes(**source, arguments.source); open != Exit::ok)
-        return open;
-
-    const Scratch copy(scratch_path(layout.root(), "copy"));
-    const Instant began = clock::since_boot();
-    if (auto copied = (*source)->copy(copy.path()); !copied)
-        return fail(Exit::failed, copied.error());
-    const Span took = clock::since_boot() - began;
-    const auto survey = migration::survey(copy.path());
-    if (!survey) return fail(Exit::failed, survey.error());
-    const auto news = (*source)->news(seconds(1));
-    const double writes = news ? static_cast<double>(news->changes.size()) * 1e6 /
-                                     static_cast<double>((clock::since_boot() - began).us)
-                               : 0;
-
-    MigrationState state;
-    state.source = arguments.source;
-    state.token = token_of(arguments.source, status);
-    if (auto written = write_migration(layout, state); !written)
-        return fail(Exit::failed, written.error());
-    if (arguments.output == "json")
-        std::cout << json_lines({{"source", (*source)->name()},
-                                 {"keys", survey->content.keys},
-                                 {"revision", survey->content.revision.value},
-                                 {"bytes", survey->size},
-                                 {"leases", survey->leases},
-                                 {"too_large", survey->too_large},
-                                 {"writes_a_second", writes},
-                                 {"copy_us", took.us},
-                                 {"token", state.token}})
-                  << std::endl;
-    else
-        std::cout << render(*survey, (*source)->name(), took, writes,
-                            "quorate migrate apply --token " + state.token + in_dir(layout))
-                  << std::flush;
-    return Exit::ok;
-}
-
 // --- apply -----------------------------------------------------------------------------------
 
 // Runs `apply` or `abort`.
 Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span timeout) {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state.source, scratch.path());
+    auto source = open_source(state.source, scratch.path(), layout.setup());
     if (!source) return fail(Exit::usage, source.error());
     if (!is_switching(state) && state.phase != MigrationPhase::done)
         if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok)
@@ -302,25 +202,6 @@ Exit abort(const MigrateArguments& arguments) {
     return drive(layout, state, true, *timeout);
 }
 
-Option add_source(const Verb& verb, MigrationSource& source) {
-    verb.add_option("--keys", source.keys,
-                    "of an etcd: a directory with ca.crt, client.crt and client.key, or ca.key");
-    verb.add_option("--password-file", source.password_file,
-                    "of a database; otherwise PGPASSWORD or MYSQL_PWD is used");
-    return verb.add_option("source", source.place, migration_source_help);
-}
-
-// With absolute paths.
-MigrationSource from_everywhere(MigrationSource source) {
-    constexpr std::string_view sqlite = "sqlite:";
-    for (std::string* path : {&source.keys, &source.password_file})
-        if (!path->empty()) *path = std::filesystem::absolute(*path);
-    if (source.place.starts_with(sqlite) && !source.place.starts_with("sqlite:/"))
-        source.place = std::string(sqlite) +
-                       std::filesystem::absolute(source.place.substr(sqlite.size())).string();
-    return source;
-}
-
 }  // namespace
 
 void add_migrate(const Verb& program) {
@@ -332,13 +213,7 @@ void add_migrate(const Verb& program) {
         one.add_option("--dir", arguments->dir, "of the new cluster").show_default();
         return one;
     };
-    const Verb planned = add("plan", "what would come, and how long it takes");
-    add_source(planned, arguments->source).required();
-    add_output(planned, arguments->output);
-    planned.runs([arguments] {
-        arguments->source = from_everywhere(arguments->source);  // apply may run elsewhere
-        return plan(*arguments);
-    });
+    add_migrate_plan(verb);
 
     const Verb applied = add("apply", "carries out the plan");
     applied.add_option("--token", arguments->token, "printed by plan").required();

@@ -1,6 +1,9 @@
 #include "tools/quorate/migration_source.hpp"
 
+#include <unistd.h>
+
 #include <cctype>
+#include <cerrno>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
@@ -8,11 +11,15 @@
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/sql/connection.hpp"
 #include "tools/quorate/member.hpp"
+#include "tools/quorate/setup.hpp"
+#include "tools/quorate/stopped_etcd.hpp"
 
 namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::string_view sqlite = "sqlite:";
 
 Result<std::unique_ptr<migration::Source>> open_file(const fs::path& file) {
     std::error_code error;
@@ -52,12 +59,34 @@ Result<std::unique_ptr<migration::Source>> open_etcd(const MigrationSource& sour
     return migration::etcd_source(member->client, "etcd at " + source.place);
 }
 
+// Of etcd itself, of vCluster, or of k3s at any of its three levels.
+Result<std::unique_ptr<migration::Source>> open_directory(const fs::path& directory,
+                                                          const fs::path& scratch,
+                                                          const fs::path& setup_file) {
+    std::vector<std::string> stores;
+    if (present(directory / "member")) stores.push_back(directory);
+    for (const fs::path& at : {directory, directory / "db", directory / "server/db"}) {
+        if (present(at / "state.db"))
+            stores.push_back(std::string(sqlite) + (at / "state.db").string());
+        if (present(at / "etcd/member")) stores.push_back(at / "etcd");
+    }
+    if (stores.empty()) return refused("holds neither a state.db nor data of etcd", directory);
+    if (stores.size() > 1)
+        return refused(
+            "holds more than one store; name the current one: " + stores[0] + " or " + stores[1],
+            directory);
+    if (stores[0].starts_with(sqlite)) return open_file(stores[0].substr(sqlite.size()));
+    const auto setup = read_setup(setup_file);
+    if (!setup) return tl::unexpected(setup.error());
+    return stopped_etcd(stores[0], *setup ? etcd_of(**setup, Ordinal{0}) : fs::path(), scratch);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& source,
-                                                       const fs::path& scratch) {
+                                                       const fs::path& scratch,
+                                                       const fs::path& setup) {
     const std::string& place = source.place;
-    constexpr std::string_view sqlite = "sqlite:";
     if (place.starts_with(sqlite)) {
         const std::size_t begin = place.starts_with("sqlite://") ? 9 : sqlite.size();
         return open_file(place.substr(begin, place.find('?') - begin));
@@ -67,7 +96,23 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
     if (place.starts_with("mysql://")) return open_server(source, sql::open_mariadb);
     if (place.starts_with("https://") || place.starts_with("http://"))
         return open_etcd(source, scratch);
+    if (std::error_code error; fs::is_directory(place, error)) {
+        if (::access(place.c_str(), X_OK) != 0) return failed("read", errno, place);
+        return open_directory(place, scratch, setup);
+    }
     return refused(std::string("is no source; name ") + migration_source_help, place);
+}
+
+MigrationSource with_absolute_paths(MigrationSource source) {
+    std::error_code error;
+    for (std::string* path : {&source.keys, &source.password_file})
+        if (!path->empty()) *path = fs::absolute(*path, error);
+    std::string& place = source.place;
+    if (place.starts_with(sqlite) && !place.starts_with("sqlite:/"))
+        place = std::string(sqlite) + fs::absolute(place.substr(sqlite.size()), error).string();
+    else if (fs::is_directory(place, error))
+        place = fs::absolute(place, error);
+    return source;
 }
 
 }  // namespace quorate::cli

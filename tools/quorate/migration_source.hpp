@@ -11,12 +11,17 @@
 namespace quorate::cli {
 
 inline constexpr const char* migration_source_help =
-    "kine's database: sqlite:PATH, postgres://USER@HOST/DATABASE or mysql://USER@HOST/DATABASE; or "
-    "https://ADDRESS of an etcd";
+    "kine's database: sqlite:PATH, postgres://USER@HOST/DATABASE or mysql://USER@HOST/DATABASE; "
+    "https://ADDRESS of an etcd; or a data directory";
 
-// `scratch`: for certificates. Refused: the address is malformed or names a password, or there is
-// no such store.
+// `scratch`: for certificates and copies. `setup`: the file of the new cluster, whose etcd reads a
+// data directory; without it, the etcd in PATH does. Refused: the address is malformed or names a
+// password, or there is no such store.
 Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& source,
-                                                       const std::filesystem::path& scratch);
+                                                       const std::filesystem::path& scratch,
+                                                       const std::filesystem::path& setup = {});
+
+// For a later command, which may run in another directory.
+MigrationSource with_absolute_paths(MigrationSource source);
 
 }  // namespace quorate::cli

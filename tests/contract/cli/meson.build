@@ -11,7 +11,7 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
     suite: 'contract', timeout: 600)
 endforeach
 
-test('migrate_in_pod', executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp',
+test('migrate_in_pod', executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', 'stopped_etcd_test.cpp',
   include_directories: root, override_options: together,
   link_with: [quorate_cli, adapters_local, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads]),
   suite: 'contract', timeout: 600)

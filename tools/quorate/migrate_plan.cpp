@@ -1,0 +1,270 @@
+#include "tools/quorate/migrate_plan.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <iostream>
+#include <limits>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/sha256.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/host/quota.hpp"
+#include "adapters/local/desired.hpp"
+#include "adapters/local/file_lock.hpp"
+#include "adapters/migration/survey.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/agents.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/migration_run.hpp"
+#include "tools/quorate/migration_source.hpp"
+#include "tools/quorate/output.hpp"
+#include "tools/quorate/render.hpp"
+#include "tools/quorate/setup.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using Json = nlohmann::json;
+
+struct PlanArguments {
+    std::string dir = default_dir();
+    std::string output = "text";
+    MigrationSource source;
+};
+
+// What a trial copy of the source showed.
+struct Trial {
+    std::string source;
+    migration::Survey survey;
+    migration::Names names;
+    std::vector<std::string> clients;
+    double writes_a_second = 0;
+    Span copying;
+    Span reading;  // the whole copy
+};
+
+// Of the new cluster.
+struct Capacity {
+    std::uint32_t replicas = 1;
+    std::optional<std::uint64_t> quota;  // nullopt: no limit
+    std::uint64_t disk_needed = 0;       // on the disk of replica 0
+    std::uint64_t disk_free = 0;
+};
+
+Result<Trial> try_copy(migration::Source& source, const local::Layout& layout) {
+    const Scratch copy(scratch_path(layout.root(), "copy"));
+    const Instant began = clock::since_boot();
+    if (auto done = source.copy(copy.path()); !done) return tl::unexpected(done.error());
+    const Instant copied = clock::since_boot();
+    const auto survey = migration::survey(copy.path());
+    if (!survey) return tl::unexpected(survey.error());
+    const Span reading = clock::since_boot() - copied;
+    const auto names = migration::survey_names(copy.path());
+    if (!names) return tl::unexpected(names.error());
+    const auto news = source.news(seconds(1));
+    const double writes = news ? static_cast<double>(news->changes.size()) * 1e6 /
+                                     static_cast<double>((clock::since_boot() - began).us)
+                               : 0;
+    auto clients = source.clients();
+    if (!clients) warn("cannot list the clients: " + text_of(clients.error()));
+    return Trial{
+        source.name(), *survey,        *names, clients.value_or(std::vector<std::string>()),
+        writes,        copied - began, reading};
+}
+
+// For the replicas that share a disk. A single one needs room for the copy beside its database.
+std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
+    constexpr std::uint64_t first_log = 64 << 20;
+    constexpr std::uint64_t kept_free = 160 << 20;  // by the agents
+    return size * std::max(replicas, 2U) + first_log * replicas + kept_free;
+}
+
+// Fails with the next step when the source does not fit.
+Result<Capacity> check_capacity(const local::Layout& layout, const Trial& trial) {
+    const auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    const auto desired = local::read_desired(layout.desired());
+    if (!desired) return tl::unexpected(desired.error());
+    if (!*setup || !*desired) return refused("is not set up; run quorate up", layout.root());
+
+    const std::uint64_t size = trial.survey.size;
+    const std::uint64_t quota = host::quota_in_force((*setup)->choices.etcd_arguments).value;
+    if (size > quota)
+        return refused("needs " + render_size(size) +
+                           " in etcd, and the quota of the new cluster is " + render_size(quota) +
+                           "; stop the new cluster, and start it with --set "
+                           "etcd_arguments=--quota-backend-bytes=" +
+                           std::to_string(2 * size),
+                       trial.source);
+    Capacity capacity;
+    capacity.replicas = (*desired)->replicas;
+    if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
+    for (std::uint32_t one = 0; one < capacity.replicas; ++one) {
+        const fs::path volume = layout.replica(Ordinal{one});
+        std::uint32_t sharing = 0;
+        for (std::uint32_t other = 0; other < capacity.replicas; ++other)
+            if (on_one_mount(volume, layout.replica(Ordinal{other}))) ++sharing;
+        const std::uint64_t needed = disk_needed(size, sharing);
+        if (auto room = check_room(volume, needed); !room) return tl::unexpected(room.error());
+        if (one == 0) capacity.disk_needed = needed;
+    }
+    std::error_code error;
+    capacity.disk_free = fs::space(layout.replica(Ordinal{0}), error).available;
+    if (error) return failed("measure the disk", error.value(), layout.replica(Ordinal{0}));
+    return capacity;
+}
+
+// The last round of changes, then the comparison, which reads the whole database.
+Span expected_stop(const Trial& trial) { return milliseconds(300) + trial.reading; }
+
+// The data is written and read once for the copy, and once more for each replica.
+Span expected_duration(const Trial& trial, const Capacity& capacity) {
+    constexpr Span replica_start = seconds(2);
+    const Span pass = trial.copying + trial.reading;
+    return pass + (pass + replica_start) * capacity.replicas + expected_stop(trial);
+}
+
+// Rounded up to a tenth.
+std::string render_seconds(Span span) {
+    const std::int64_t tenths = (span.us + 99'999) / 100'000;
+    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+}
+
+std::string render_names(const std::vector<std::string>& names) {
+    std::string text;
+    for (const std::string& name : names)
+        text += (text.empty() ? "" : ", ") + name;
+    return names.empty() ? "none seen" : text;
+}
+
+void print_plan(const Trial& trial, const Capacity& capacity, const std::string& apply) {
+    const migration::Survey& survey = trial.survey;
+    std::cout << trial.source << ": " << render_keys(survey.content.keys) << " at revision "
+              << survey.content.revision.value << ", " << render_size(survey.size) << ", "
+              << survey.leases << (survey.leases == 1 ? " lease\n" : " leases\n");
+    std::cout << render_table({
+        {"writes", std::to_string(std::lround(trial.writes_a_second)) + " a second"},
+        {"clients", render_names(trial.clients)},
+        {"API servers", render_names(trial.names.api_servers)},
+        {"quota", capacity.quota ? render_size(*capacity.quota) : "no limit"},
+        {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +
+                     " free"},
+        {"duration", "about " + render_seconds(expected_duration(trial, capacity))},
+        {"writes stop", "for about " + render_seconds(expected_stop(trial)) +
+                            ", plus the restart of the API server"},
+    });
+    for (const std::string& key : survey.too_large)
+        std::cout << "above etcd's request limit, so it can be read but not changed: " << key
+                  << "\n";
+    for (const auto& keys : trial.names.alike)
+        std::cout << "one name in MySQL, but separate keys in etcd: " << render_names(keys) << "\n";
+    std::cout
+        << "Every revision is kept. The old store keeps its data, and refuses writes afterwards.\n"
+        << "To migrate: " << apply << std::endl;
+}
+
+Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::string& token) {
+    return {{"source", trial.source},
+            {"keys", trial.survey.content.keys},
+            {"revision", trial.survey.content.revision.value},
+            {"bytes", trial.survey.size},
+            {"leases", trial.survey.leases},
+            {"too_large", trial.survey.too_large},
+            {"colliding", trial.names.alike},
+            {"clients", trial.clients},
+            {"api_servers", trial.names.api_servers},
+            {"writes_a_second", trial.writes_a_second},
+            {"quota_bytes", capacity.quota ? Json(*capacity.quota) : Json()},
+            {"disk_needed_bytes", capacity.disk_needed},
+            {"disk_free_bytes", capacity.disk_free},
+            {"copy_us", trial.copying.us},
+            {"expected_stop_us", expected_stop(trial).us},
+            {"expected_duration_us", expected_duration(trial, capacity).us},
+            {"token", token}};
+}
+
+std::string token_of(const MigrationSource& source, const Json& status) {
+    Sha256 hash;
+    for (const std::string& part :
+         {source.place, text_in(status, "lineage"), plain_text(status["epoch"])})
+        hash.add(part + "\n");
+    return hex_of(hash.finish()).substr(0, 12);
+}
+
+Exit plan_migration(const PlanArguments& arguments) {
+    const local::Layout layout = home_at(arguments.dir);
+    if (auto machine = must_not_be_in_a_pod(layout, "set it in the values of the chart"); !machine)
+        return fail(Exit::usage, machine.error());
+    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    if (!alone) return fail(Exit::refused, "a migration or restore of this cluster runs");
+    const Json status = cluster_status(layout);
+    if (const auto target = empty_cluster(layout, status); !target)
+        return fail(Exit::refused, target.error());
+
+    MigrationState state;
+    state.source = with_absolute_paths(arguments.source);
+    state.token = token_of(state.source, status);
+    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    auto source = open_source(state.source, scratch.path(), layout.setup());
+    if (!source) return fail(Exit::usage, source.error());
+    if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok) return open;
+    auto trial = try_copy(**source, layout);
+    if (!trial) return fail(Exit::failed, trial.error());
+    if (!state.source.place.starts_with("mysql://")) trial->names.alike.clear();
+    if (trial->names.has_reserved)
+        return fail(Exit::refused,
+                    trial->source + ": has the key " + migration::unused_revision_key +
+                        ", which a migration uses itself; rename or delete that key");
+    const auto capacity = check_capacity(layout, *trial);
+    if (!capacity) return fail(Exit::refused, capacity.error());
+
+    if (auto written = write_migration(layout, state); !written)
+        return fail(Exit::failed, written.error());
+    if (arguments.output == "json")
+        std::cout << json_lines(plan_as_json(*trial, *capacity, state.token)) << std::endl;
+    else
+        print_plan(*trial, *capacity,
+                   "quorate migrate apply --token " + state.token + in_dir(layout));
+    return Exit::ok;
+}
+
+}  // namespace
+
+Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
+    const auto closed = source.is_closed();
+    if (!closed) return fail(Exit::usage, closed.error());
+    if (!*closed) return Exit::ok;
+    // An etcd is closed by the same alarm that it raises itself for damage.
+    const std::string doubt =
+        place.place.starts_with("http")
+            ? "; but if no migration ended there, its members' content differs: repair it first"
+            : "";
+    return fail(Exit::refused, source.name() +
+                                   ": refuses writes, as after a migration; to use it again: "
+                                   "quorate migrate abort " +
+                                   as_word(place.place) + doubt);
+}
+
+Option add_source(const Verb& verb, MigrationSource& source) {
+    verb.add_option("--keys", source.keys,
+                    "of an etcd: a directory with ca.crt, client.crt and client.key, or ca.key");
+    verb.add_option("--password-file", source.password_file,
+                    "of a database; otherwise PGPASSWORD or MYSQL_PWD is used");
+    return verb.add_option("source", source.place, migration_source_help);
+}
+
+void add_migrate_plan(const Verb& migrate) {
+    auto arguments = std::make_shared<PlanArguments>();
+    const Verb verb =
+        migrate.add_verb("plan", "what would move, whether it fits, and how long it takes");
+    verb.add_option("--dir", arguments->dir, "of the new cluster").show_default();
+    add_source(verb, arguments->source).required();
+    add_output(verb, arguments->output);
+    verb.runs([arguments] { return plan_migration(*arguments); });
+}
+
+}  // namespace quorate::cli
