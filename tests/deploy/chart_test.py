@@ -114,7 +114,7 @@ class Refused(unittest.TestCase):
 
     def test_stores_of_others(self):
         for store in ("database.external", "etcd.external"):
-            self.refuses([f"controlPlane.backingStore.{store}.enabled=true"], store, "another program")
+            self.refuses([f"controlPlane.backingStore.{store}.enabled=true"], store, "another program", "starts empty")
 
     def test_snapshots_that_would_be_written_nowhere(self):
         auto = "snapshots.auto"

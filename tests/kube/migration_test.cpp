@@ -41,6 +41,7 @@ TEST_F(Migration, KineOnTheVolumeBecomesAClusterOfThree) {
     EXPECT_TRUE(std::filesystem::exists(volume / "state.db.migrated"));
     EXPECT_NE(cluster().logs(0).find("the migration to etcd is complete"), std::string::npos);
     EXPECT_NE(cluster().must_kubectl({"get", "events"}).find("Migrated"), std::string::npos);
+    cluster().must_kubectl({"wait", "--for=condition=quorate/Migrated", "pod/q-0", "--timeout=3m"});
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ namespace fs = std::filesystem;
 // Of vCluster with its own distribution, and with that of k3s.
 constexpr const char* kine_files[] = {"state.db", "server/db/state.db"};
 constexpr const char* copying = "copying";
+constexpr const char* completed_note = "migrated";
 
 fs::path with_suffix(const fs::path& file, const std::string& suffix) {
     return file.string() + suffix;
@@ -206,9 +207,7 @@ class PodMigration {
             if (auto renamed = rename_kine(place_.volume.root / name); !renamed) return renamed;
         warn(line);
         notices_.tell({Notice::Kind::normal, Notice::About::replica, "Migrated", line});
-        std::error_code error;
-        fs::remove(note_, error);
-        return error ? failed("delete", error.value(), note_) : Result<void>();
+        return move_durably(note_, place_.volume.root / completed_note);
     }
 
     const RestorePlace& place_;
@@ -216,7 +215,31 @@ class PodMigration {
     const fs::path note_;
 };
 
+class WithMigrated final : public Conditions {
+  public:
+    WithMigrated(std::shared_ptr<Conditions> next, fs::path note)
+        : next_(std::move(next)), note_(std::move(note)) {}
+
+    void are(std::vector<Condition> now) override {
+        // The migration runs after this object is made, and before the agent's first call.
+        if (!std::exchange(is_read_, true)) line_ = read_file(note_).value_or(std::nullopt);
+        if (line_) now.push_back({"Migrated", Condition::Status::yes, "Complete", *line_});
+        next_->are(std::move(now));
+    }
+
+  private:
+    const std::shared_ptr<Conditions> next_;
+    const fs::path note_;
+    bool is_read_ = false;
+    std::optional<std::string> line_;
+};
+
 }  // namespace
+
+std::shared_ptr<Conditions> with_migrated(std::shared_ptr<Conditions> conditions,
+                                          const disk::Volume& volume) {
+    return std::make_shared<WithMigrated>(std::move(conditions), volume.root / completed_note);
+}
 
 Result<void> migrate_in_pod(const RestorePlace& place, const std::optional<DeployedEtcd>& deployed,
                             Notices& notices) {

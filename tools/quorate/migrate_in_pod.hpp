@@ -3,12 +3,15 @@
 //
 //     <volume>/migration    until all is done: "copying" while etcd's data may be incomplete, then
 //                           the line that is reported at the end
+//     <volume>/migrated     that line, from then on
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "adapters/base/conditions.hpp"
 #include "adapters/base/notices.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
@@ -31,5 +34,10 @@ Result<void> migrate_in_pod(const RestorePlace& place, const std::optional<Deplo
 // after it was migrated, so two stores of this control plane have changed.
 Result<void> check_migrated(const disk::Volume& volume,
                             const std::optional<DeployedEtcd>& deployed);
+
+// Adds the condition Migrated to those of the agent if a migration was completed on this volume,
+// also by an earlier pod.
+std::shared_ptr<Conditions> with_migrated(std::shared_ptr<Conditions> conditions,
+                                          const disk::Volume& volume);
 
 }  // namespace quorate::cli

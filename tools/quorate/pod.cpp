@@ -199,10 +199,11 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     const auto told = vcluster::read_config(config_file);
     if (!told) return fail(Exit::usage, told.error());
     if (told->store != vcluster::Store::embedded_etcd)
-        return fail(Exit::usage, "controlPlane.backingStore." +
-                                     std::string(vcluster::name_of(told->store)) +
-                                     " is on, so there is no etcd for Quorate to run in this pod; "
-                                     "turn controlPlane.backingStore.etcd.embedded on instead");
+        return fail(Exit::usage,
+                    "controlPlane.backingStore." + std::string(vcluster::name_of(told->store)) +
+                        " is on, so there is no etcd for Quorate to run in this pod; "
+                        "turn controlPlane.backingStore.etcd.embedded on instead. That etcd starts "
+                        "empty; to bring the data along, see docs/migration.md#into-kubernetes");
     const auto control_plane = control_plane_of(*told, config_file, command);
     if (!control_plane) return fail(Exit::usage, control_plane.error());
     const auto deployed = deployed_etcd(*told);
@@ -256,10 +257,12 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     const std::string uid = told_uid == nullptr ? "" : told_uid;
     auto events = std::make_shared<kube::Events>(client, pod->names, name, uid);
     // Needs the UID: another pod may have the same name by now.
-    std::shared_ptr<kube::PodConditions> conditions;
+    std::shared_ptr<Conditions> conditions;
     if (!uid.empty())
-        conditions = std::make_shared<kube::PodConditions>(
-            client, kube::PodConditions::Pod{pod->names.space, name, uid});
+        conditions =
+            with_migrated(std::make_shared<kube::PodConditions>(
+                              client, kube::PodConditions::Pod{pod->names.space, name, uid}),
+                          {config.places.volume});
     // Runs both at once, since they wait for different things: the API, the disk, a program.
     const auto prepare = [&](host::AgentConfig& agent) {
         const auto asked = std::async(std::launch::async, find_etcd, told->etcd).share();

@@ -128,7 +128,7 @@ release: {{ .Release.Name }}
 {{- else if or (eq $first "") (eq $first "database.embedded") -}}
 {{- fail "controlPlane.backingStore: the store is the embedded database, which Quorate does not run; its etcd takes over that data: set controlPlane.backingStore.etcd.embedded.enabled: true" -}}
 {{- else if not (has $first (list "etcd.embedded" "etcd.deploy")) -}}
-{{- fail (printf "controlPlane.backingStore.%s.enabled: this store is run by another program, and nothing is left for Quorate; set it to false and controlPlane.backingStore.etcd.embedded.enabled: true" $first) -}}
+{{- fail (printf "controlPlane.backingStore.%s.enabled: this store is run by another program, and nothing is left for Quorate; set it to false and controlPlane.backingStore.etcd.embedded.enabled: true. That etcd starts empty; to bring the data along, see docs/migration.md#into-kubernetes" $first) -}}
 {{- end -}}
 {{- $first -}}
 {{- end -}}

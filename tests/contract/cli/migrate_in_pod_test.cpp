@@ -275,6 +275,25 @@ TEST_F(FromDeployedEtcd, HasEveryWriteThatWasAcknowledged) {
     }
 }
 
+TEST_F(FromDeployedEtcd, SuccessIsAConditionOfThisPodAndOfLaterOnes) {
+    struct Published final : Conditions {
+        void are(std::vector<Condition> now) override { all = std::move(now); }
+        std::vector<Condition> all;
+    };
+    const auto published = std::make_shared<Published>();
+    const Condition member{"Member", Condition::Status::yes, "Voter", ""};
+    with_migrated(published, {pod.volume})->are({member});
+    EXPECT_EQ(published->all, std::vector{member});
+    for (const char* start : {"migrates", "restarts"}) {
+        const auto conditions = with_migrated(published, {pod.volume});
+        ASSERT_TRUE(pod.start(deployed()));
+        conditions->are({member});
+        const Condition migrated{"Migrated", Condition::Status::yes, "Complete",
+                                 pod.told.all.at(0).text};
+        EXPECT_EQ(published->all, (std::vector{member, migrated})) << start;
+    }
+}
+
 TEST_F(FromDeployedEtcd, TakesWritesAgainWhenTheMigrationFails) {
     e2e::Writer writer(clients());
     ASSERT_TRUE(writer.goes_on());
