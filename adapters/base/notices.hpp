@@ -21,7 +21,7 @@ class Notices {
   public:
     virtual ~Notices() = default;
     // Never blocks and never fails: a notice that cannot be published in time is dropped.
-    virtual void tell(Notice notice) = 0;
+    virtual void report(Notice notice) = 0;
 };
 
 }  // namespace quorate

@@ -233,7 +233,7 @@ class Agent {
         }
         if (notices_)
             for (Notice& notice : notices_of(record.decision, config_.self))
-                notices_->tell(std::move(notice));
+                notices_->report(std::move(notice));
         if (auto step = step_in(record.decision); !step.empty()) last_step_ = std::move(step);
         if (service_) service_->decided(record);
     }

@@ -41,7 +41,7 @@ Events::~Events() {
     thread_.join();
 }
 
-void Events::tell(Notice notice) {
+void Events::report(Notice notice) {
     const std::lock_guard lock(mutex_);
     const Instant now = clock::since_boot();
     allowed_ += static_cast<double>((now - counted_at_).us) / static_cast<double>(event_period.us);

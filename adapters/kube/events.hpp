@@ -26,7 +26,7 @@ class Events final : public Notices {
     // Waits at most two seconds for a running call. Notices that still wait are dropped.
     ~Events() override;
 
-    void tell(Notice notice) override;
+    void report(Notice notice) override;
     std::size_t waiting() const;  // including the one that is being written
 
   private:

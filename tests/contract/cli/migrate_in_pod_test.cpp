@@ -23,8 +23,8 @@ namespace fs = std::filesystem;
 using test::Keys;
 using testing::HasSubstr;
 
-struct Told final : Notices {
-    void tell(Notice notice) override { all.push_back(std::move(notice)); }
+struct KeptNotices final : Notices {
+    void report(Notice notice) override { all.push_back(std::move(notice)); }
     std::vector<Notice> all;
 };
 
@@ -62,7 +62,7 @@ class Pod {
     Pod() { fs::create_directories(local::Layout(dir / "shared").cluster()); }
 
     Result<void> start(const std::optional<DeployedEtcd>& deployed = {}) {
-        return migrate_in_pod(place(), deployed, told);
+        return migrate_in_pod(place(), deployed, notices);
     }
     Keys keys_in_etcd() const {
         etcd::test::Member member(volume, "etcd");
@@ -98,7 +98,7 @@ class Pod {
 
     const test::TempDir dir;
     const fs::path volume = dir / "data";
-    Told told;
+    KeptNotices notices;
 };
 
 struct FromKine : testing::Test {
@@ -136,9 +136,9 @@ TEST_P(FromKineIn, EveryRevisionIsInEtcdBeforeTheFilesAreRenamed) {
     const auto done = pod.start();
     ASSERT_TRUE(done) << done.error().what;
     EXPECT_EQ(pod.keys_in_etcd(), before);
-    ASSERT_EQ(pod.told.all.size(), 1U);
-    EXPECT_EQ(pod.told.all[0].reason, "Migrated");
-    EXPECT_THAT(pod.told.all[0].text, HasSubstr("the migration to etcd is complete: "));
+    ASSERT_EQ(pod.notices.all.size(), 1U);
+    EXPECT_EQ(pod.notices.all[0].reason, "Migrated");
+    EXPECT_THAT(pod.notices.all[0].text, HasSubstr("the migration to etcd is complete: "));
     for (const char* part : {"", "-wal", "-shm"})
         EXPECT_FALSE(fs::exists(file.string() + part)) << part;
 
@@ -177,7 +177,7 @@ TEST_F(FromKine, AKillAtAnyMomentLosesNothing) {
 TEST_F(FromKine, OtherReplicasWaitForTheClusterMeanwhile) {
     RestorePlace place = pod.place();
     place.store = std::make_shared<SharedRecord>(place.store);
-    const auto done = migrate_in_pod(place, {}, pod.told);
+    const auto done = migrate_in_pod(place, {}, pod.notices);
     ASSERT_TRUE(done) << done.error().what;
     const auto record = pod.record();
     EXPECT_EQ(record->founders, std::vector<Ordinal>{Ordinal{0}});
@@ -218,7 +218,7 @@ TEST_F(FromKine, AClusterThatHasDataInEtcdKeepsIt) {
     EXPECT_TRUE(fs::exists(file));
     EXPECT_EQ(pod.hash(), whole);
     EXPECT_EQ(pod.record(), record);
-    EXPECT_EQ(pod.told.all.size(), 1U);
+    EXPECT_EQ(pod.notices.all.size(), 1U);
 
     // Nor does a lost volume go back to what the cluster had long ago.
     fs::remove_all(pod.volume / "etcd");
@@ -257,8 +257,8 @@ TEST_F(FromDeployedEtcd, HasEveryWriteThatWasAcknowledged) {
     const Revision newest = left.status(etcd::test::patience).revision;
     EXPECT_GE(newest, writer.newest());
     EXPECT_EQ(pod.hash(), etcd::test::must(left.hash(newest, etcd::test::patience)).hash);
-    ASSERT_EQ(pod.told.all.size(), 1U);
-    EXPECT_THAT(pod.told.all[0].text, HasSubstr("refuses writes from now on"));
+    ASSERT_EQ(pod.notices.all.size(), 1U);
+    EXPECT_THAT(pod.notices.all[0].text, HasSubstr("refuses writes from now on"));
 
     // The flag stays on until the next upgrade.
     const auto record = pod.record();
@@ -275,12 +275,31 @@ TEST_F(FromDeployedEtcd, HasEveryWriteThatWasAcknowledged) {
     }
 }
 
+TEST_F(FromDeployedEtcd, SuccessIsAConditionOfThisPodAndOfLaterOnes) {
+    struct Published final : Conditions {
+        void are(std::vector<Condition> now) override { all = std::move(now); }
+        std::vector<Condition> all;
+    };
+    const auto published = std::make_shared<Published>();
+    const Condition member{"Member", Condition::Status::yes, "Voter", ""};
+    with_migrated(published, {pod.volume})->are({member});
+    EXPECT_EQ(published->all, std::vector{member});
+    for (const char* start : {"migrates", "restarts"}) {
+        const auto conditions = with_migrated(published, {pod.volume});
+        ASSERT_TRUE(pod.start(deployed()));
+        conditions->are({member});
+        const Condition migrated{"Migrated", Condition::Status::yes, "Complete",
+                                 pod.notices.all.at(0).text};
+        EXPECT_EQ(published->all, (std::vector{member, migrated})) << start;
+    }
+}
+
 TEST_F(FromDeployedEtcd, TakesWritesAgainWhenTheMigrationFails) {
     e2e::Writer writer(clients());
     ASSERT_TRUE(writer.goes_on());
     RestorePlace place = pod.place();
     place.mark = pod.dir / "missing" / "restoring";
-    EXPECT_FALSE(migrate_in_pod(place, deployed(), pod.told));
+    EXPECT_FALSE(migrate_in_pod(place, deployed(), pod.notices));
     EXPECT_TRUE(writer.goes_on());
     EXPECT_FALSE(pod.has_etcd_data());
 }

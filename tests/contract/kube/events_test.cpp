@@ -54,15 +54,16 @@ Notice notice(const std::string& text, Notice::About about = Notice::About::repl
 
 void report_steps(Events& events, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i)
-        events.tell(notice("step " + std::to_string(i)));
+        events.report(notice("step " + std::to_string(i)));
 }
 
 TEST_F(EventsOfAPod, AStepOfAReplicaIsOneOfItsPodAndOfTheClusterOneOfItsStatefulSet) {
     const std::string name = fresh_name();
     const auto client = shared_server().client();
     const auto events = of(name, client);
-    events->tell(notice("replica 1: start etcd"));
-    events->tell({Notice::Kind::warning, Notice::About::cluster, "QuorumLost", "replica 1: gone"});
+    events->report(notice("replica 1: start etcd"));
+    events->report(
+        {Notice::Kind::warning, Notice::About::cluster, "QuorumLost", "replica 1: gone"});
     const auto found = await(*client, name, 2);
     ASSERT_EQ(found.size(), 2U);
     EXPECT_EQ(found[0]["involvedObject"]["kind"], "Pod");
@@ -84,7 +85,7 @@ TEST_F(EventsOfAPod, ALineThatIsTooLongIsCut) {
     std::string line = "x";
     for (int i = 0; i < 1'000; ++i)
         line += "\xc3\xa9";
-    events->tell(notice(line));
+    events->report(notice(line));
     const auto found = await(*client, name, 1);
     ASSERT_EQ(found.size(), 1U);
     EXPECT_THAT(found[0]["message"].get<std::string>(), testing::StartsWith("x\xc3\xa9"));
