@@ -56,8 +56,8 @@ struct SharedStore {
 using Preparation = std::function<int(AgentConfig&)>;
 
 // Runs until the core commands ExitAgent or a signal kills the process. Returns the exit code of
-// the process: 0 after a decided exit, else as documented in docs/operations.md. The journal is
-// opened while `prepare` runs: one waits for the disk, the other for the network.
+// the process: 0 after a decided exit, else as documented in docs/reference/commands.md. The
+// journal is opened while `prepare` runs: one waits for the disk, the other for the network.
 int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare = {});
 
 }  // namespace quorate::host

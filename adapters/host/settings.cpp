@@ -209,7 +209,7 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
     for (const Key& key : keys)
         known.emplace_back(key.name);
     return refused("unknown key \"" + std::string(name) + "\"; the nearest is \"" +
-                       nearest(name, known) + "\"; all are listed in docs/operations.md",
+                       nearest(name, known) + "\"; all are listed in docs/reference/settings.md",
                    std::string(name));
 }
 

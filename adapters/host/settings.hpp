@@ -1,6 +1,7 @@
 // The settings that a person may change, by name: every timing of the policy and the few limits of
 // an agent, in one table of keys. `quorate up --set KEY=VALUE` and D/quorate.yaml use it, and
-// docs/operations.md lists it. A wrong key or value is refused by name, before anything starts.
+// docs/reference/settings.md lists it. A wrong key or value is refused by name, before anything
+// starts.
 //
 // Values: durations are whole numbers with units (200ms, 5s, 2m, 1m30s), sizes too (64MiB), counts
 // are bare numbers, arguments are separated by spaces.

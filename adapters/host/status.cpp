@@ -187,7 +187,7 @@ Json self_json(const State& state, const StatusExtras& extras) {
         newest.refuses_agents
             ? Json(
                   "etcd's authentication refuses the agents, so no member can be added or "
-                  "replaced; add their user: docs/operations.md#users-of-etcd")
+                  "replaced; add their user: docs/machine/access.md#users-of-etcd")
             : Json();
     json["set_aside"] = set_aside_json(extras.former_data);
     json["backup"] = backup_json(extras.backup);

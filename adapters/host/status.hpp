@@ -1,6 +1,6 @@
 // An agent's report on itself and on its cluster, as JSON: its part of `quorate status`. `self` is
 // first-hand; `view` is how it sees the rest. The command line merges the answers of all agents
-// (tools/quorate/merge.hpp). docs/operations.md lists the fields.
+// (tools/quorate/merge.hpp). docs/reference/status.md lists the fields.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 # In the shape of vCluster's vcluster.yaml: such a file can be given with --values as it is. What Quorate
 # reads of it stands here with its default; other keys are left alone. Below `quorate` is what vCluster
-# does not know. values.schema.json says what each key may be; docs/kubernetes.md explains.
+# does not know. values.schema.json says what each key may be; docs/reference/values.md explains.
 controlPlane:
   # Exactly one store is on. None would mean the embedded database, which Quorate does not run.
   backingStore:
@@ -11,7 +11,7 @@ controlPlane:
         enabled: false
     etcd:
       # etcd in the pods of this chart's StatefulSet, looked after by Quorate. It begins with what kine
-      # has on the volume of replica 0. docs/kubernetes.md#from-another-store
+      # has on the volume of replica 0. docs/kubernetes/migrate.md
       embedded:
         enabled: false
         migrateFromDeployedEtcd: false  # true: begins with the content of `deploy` below, which runs on
@@ -111,7 +111,7 @@ controlPlane:
         cpu: 100m
         memory: 256Mi
       limits:
-        memory: 4Gi  # docs/kubernetes.md#memory says what for; a larger quota of etcd needs more
+        memory: 4Gi  # docs/kubernetes/operate.md#memory says what for; a larger quota of etcd needs more
 
     probes:
       startupProbe:
@@ -149,7 +149,7 @@ quorate:
     pullPolicy: IfNotPresent
     pullSecrets: []
 
-  settings: {}  # KEY: VALUE, as docs/operations.md lists them: unresponsive_after: 2m
+  settings: {}  # KEY: VALUE, as docs/reference/settings.md lists them: unresponsive_after: 2m
   etcd: ""  # path of the etcd to run; empty: the image's
 
   # A program beside etcd in a container of its own, started when etcd is usable. The image must hold it.
@@ -163,7 +163,7 @@ quorate:
 
   initContainers: []
 
-  # Snapshots by a CronJob or a Deployment, <release>-backup. docs/kubernetes.md#backups
+  # Snapshots by a CronJob or a Deployment, <release>-backup. docs/kubernetes/backup.md#backups
   backup:
     schedule: ""  # such as "0 */6 * * *"; empty: none
     continuous: false  # a snapshot a day, and every change after it within seconds
@@ -177,7 +177,7 @@ quorate:
     drill: ""  # such as 7d: with continuous, restores the newest snapshot so often, and throws it away
     resources: {}
 
-  # A cluster of which no volume holds data begins with this snapshot. docs/kubernetes.md#restore
+  # A cluster of which no volume holds data begins with this snapshot. docs/kubernetes/backup.md#restore
   beginFrom:
     store: ""  # s3://bucket/prefix, or file:///path of a volume in addVolumes; empty: begins without content
     snapshot: ""  # its name; empty: the newest

@@ -80,7 +80,7 @@ struct EnumerateReport {
     std::uint64_t lives = 0;
     std::uint64_t digest = 0;  // of all lives, independent of the order in which they ended
 
-    int exit_code() const;  // of the most severe failure: docs/operations.md#exit-codes
+    int exit_code() const;  // of the most severe failure: docs/reference/commands.md#exit-codes
 };
 
 struct EnumerateOptions {

@@ -1,6 +1,7 @@
 // A life as lanes in a terminal: one line for each transition, one lane for each thing that
 // changes, legible without colour. Values that only grow, such as applied entries, are shown but
-// are no transition. `legend` explains the letters; docs/operations.md has the same text.
+// are no transition. `legend` explains the letters; docs/how-it-works/simulator.md has the same
+// text.
 #pragma once
 
 #include <string>

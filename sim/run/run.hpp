@@ -50,7 +50,7 @@ struct RunVerdict : Figures {
     std::vector<Violation> violations;
 
     bool good() const { return ending == Ending::converged || ending == Ending::parked; }
-    int exit_code() const;  // docs/operations.md#exit-codes
+    int exit_code() const;  // docs/reference/commands.md#exit-codes
     // The id of the broken promise: "S5", "L1" for a cluster that did not settle, "SIM" for a fault
     // of the simulator itself. Empty: no promise is broken.
     std::string broken() const;

@@ -18,7 +18,7 @@ struct ScriptOutcome {
     std::string failure;  // "line 7: expect steady within 60s: replica 2 does not serve"
     std::string ending;   // "PASS", for a tape "PASS converged"; for a failure its signature
     std::uint64_t digest = 0;
-    int exit_code = 11;  // of a failure: docs/operations.md#exit-codes
+    int exit_code = 11;  // of a failure: docs/reference/commands.md#exit-codes
 };
 
 ScriptOutcome run_script(const std::string& text, Onlooker* onlooker = nullptr);

@@ -264,7 +264,7 @@ class Citations(Folder):
     def test_what_exists_may_be_cited(self):
         for text in ("// S5, R14: docs/etcd-facts.md#adding-a-member, core/step.hpp.", "// requirements of etcd"):
             self.assertEqual("", self.said(text), text)
-        self.assertEqual("", self.said("see etcd-facts.md#adding-a-member", "docs/operations.md"))
+        self.assertEqual("", self.said("see etcd-facts.md#adding-a-member", "docs/glossary.md"))
 
 
 class RuleIds(unittest.TestCase):

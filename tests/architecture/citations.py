@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What sources, tests, scenarios and documents cite exists: documents, their sections, files, and ids.
 
-- `docs/operations.md#status`: the document exists and has that heading. A document may name its neighbours without their folder.
+- `docs/reference/commands.md#exit-codes`: the document exists and has that heading. A document may name its neighbours without their folder.
 - `core/step.cpp`: the file exists.
 - `S5` or `R14` in a comment of C++: a promise or a rule has this id.
 

@@ -1,5 +1,5 @@
-// The exit codes of the program; docs/operations.md has the same table. An error is one line on
-// stderr that names the problem and the next step.
+// The exit codes of the program; docs/reference/commands.md has the same table. An error is one
+// line on stderr that names the problem and the next step.
 #pragma once
 
 #include <string>

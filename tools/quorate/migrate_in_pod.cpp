@@ -85,7 +85,7 @@ class PodMigration {
         return refused(
             "takes writes again after its migration, so this cluster may be older. To keep "
             "this cluster, remove migrateFromDeployedEtcd; to migrate again, first delete "
-            "this cluster's data: docs/kubernetes.md#objects",
+            "this cluster's data: docs/kubernetes/operate.md#remove",
             (*source)->name());
     }
 

@@ -105,7 +105,7 @@ struct RestoredVolume::Parts {
         if (done->authentication_is_off)
             warn(
                 "etcd's authentication was on and is off now, because the agents have no etcd "
-                "user; docs/operations.md#users-of-etcd says how to switch it on again");
+                "user; docs/machine/access.md#users-of-etcd says how to switch it on again");
         return {};
     }
 

@@ -459,7 +459,7 @@ void add_up(const Verb& program) {
     verb.add_flag("--detach", arguments->detach, "run in the background");
     verb.add_flag("--no-tls", arguments->no_tls, "disable TLS for peers and clients");
     verb.add_option("--set", arguments->set,
-                    "a setting as KEY=VALUE; repeatable; see docs/operations.md")
+                    "a setting as KEY=VALUE; repeatable; see docs/reference/settings.md")
         .one_value_each_time();
     verb.runs([arguments] { return up(*arguments); });
 }

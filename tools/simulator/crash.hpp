@@ -1,6 +1,6 @@
 // When a life crashes the program (a failed assertion of the core, a bad access), the verdict with
 // the seed is still the first line of stdout, and the exit code is 12
-// (docs/operations.md#exit-codes).
+// (docs/reference/commands.md#exit-codes).
 #pragma once
 
 #include <cstdint>

@@ -13,11 +13,11 @@ enum class Detail { verdict, lanes, story };
 
 enum class Lives { once, twice };  // sim/run/twice.hpp
 
-// Returns the exit code of the life (docs/operations.md#exit-codes).
+// Returns the exit code of the life (docs/reference/commands.md#exit-codes).
 Exit live(const sim::Tape& tape, Detail detail, Lives lives);
 
 // The same for the text of a scenario file. When its claim holds but its golden block differs, the
-// exit code is 15 (docs/operations.md#exit-codes).
+// exit code is 15 (docs/reference/commands.md#exit-codes).
 Exit live_scenario(const std::string& text, Detail detail);
 
 // Rewrites the golden block of this file. When the claim does not hold, the file stays as it is.

@@ -29,7 +29,7 @@
 namespace quorate::cli {
 namespace {
 
-// docs/operations.md#exit-codes; failures of simulated lives have 10 to 15.
+// docs/reference/commands.md#exit-codes; failures of simulated lives have 10 to 15.
 constexpr auto simulator_fault = static_cast<Exit>(14);
 
 struct Asked {

@@ -161,7 +161,7 @@ release: {{ .Release.Name }}
 {{- $founded := has $record.stage (list "forming" "formed") -}}
 {{- if eq (include "quorate.store" .) "etcd.deploy" -}}
 {{- if $founded -}}
-{{- fail (printf "controlPlane.backingStore.etcd.deploy.enabled: the data of this release is in the embedded etcd, and the deployed one would not have it; leave controlPlane.backingStore.etcd.embedded.enabled: true, or delete that data first: docs/kubernetes.md#objects") -}}
+{{- fail (printf "controlPlane.backingStore.etcd.deploy.enabled: the data of this release is in the embedded etcd, and the deployed one would not have it; leave controlPlane.backingStore.etcd.embedded.enabled: true, or delete that data first: docs/kubernetes/operate.md#remove") -}}
 {{- end -}}
 {{- else if not (or $founded (include "quorate.migrates" .) .Values.quorate.deployedEtcd.abandoned) -}}
 {{- if or (lookup "apps/v1" "StatefulSet" $space (printf "%s-etcd" $name)) (lookup "v1" "PersistentVolumeClaim" $space (printf "data-%s-etcd-0" $name)) -}}

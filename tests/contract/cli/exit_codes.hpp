@@ -1,4 +1,4 @@
-// The exit codes that docs/operations.md documents.
+// The exit codes that docs/reference/commands.md documents.
 #pragma once
 
 namespace quorate::test {

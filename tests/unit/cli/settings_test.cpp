@@ -184,9 +184,9 @@ TEST_F(Yaml, ADamagedSetupIsRefusedWithTheNextStep) {
     EXPECT_NE(read.error().what.find("quorate up"), std::string::npos);
 }
 
-TEST(Operations, ListsEveryKeyWithItsDefault) {
-    const char* path = std::getenv("QUORATE_OPERATIONS");
-    if (path == nullptr) GTEST_SKIP() << "QUORATE_OPERATIONS is not set";
+TEST(SettingsPage, ListsEveryKeyWithItsDefault) {
+    const char* path = std::getenv("QUORATE_SETTINGS_PAGE");
+    if (path == nullptr) GTEST_SKIP() << "QUORATE_SETTINGS_PAGE is not set";
     const std::string text = test::text_of(path);
     for (const KeyText& key : keys_of(Choices())) {
         const std::string row = "| `" + key.key + "` | " +

@@ -8,8 +8,8 @@
 
 namespace quorate::cli::kubectl {
 
-// `replies`: for each replica, the output of `quorate status --own` in its pod. docs/kubernetes.md
-// lists the fields.
+// `replies`: for each replica, the output of `quorate status --own` in its pod.
+// docs/reference/kubectl.md lists the fields.
 Json picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
                 const Spoken& spoken);
 
