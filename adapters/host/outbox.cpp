@@ -248,6 +248,7 @@ struct Outbox::Carry {
             });
     }
     void operator()(const AddLearner& body) const {
+        box.prober_.expect_change(body.ordinal);
         under_authority(
             body.via, body.fence,
             [url = body.peer_url, d = deadline](etcd::Client& client, CommandId id) {
@@ -257,6 +258,7 @@ struct Outbox::Carry {
             });
     }
     void operator()(const PromoteMember& body) const {
+        box.prober_.expect_change(body.member_id);
         under_authority(
             body.via, body.fence,
             [member = body.member_id, d = deadline](etcd::Client& client, CommandId id) {

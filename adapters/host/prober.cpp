@@ -29,6 +29,7 @@ void Prober::probe(const std::vector<Ordinal>& replicas) {
 void Prober::stop() {
     targets_.clear();
     timer_.cancel();
+    often_.cancel();
 }
 
 void Prober::forget(Ordinal ordinal) {
@@ -49,6 +50,24 @@ void Prober::ask_anew() {
 
 void Prober::ask_now(Ordinal ordinal) {
     if (targets_.contains(ordinal.value)) ask(ordinal);
+}
+
+void Prober::expect_change(Ordinal ordinal) {
+    constexpr int extra_probes = 60;
+    ask_often(ordinal, extra_probes);
+}
+
+void Prober::expect_change(MemberId member) {
+    for (const auto& [ordinal, status] : latest_)
+        if (status.member_id == member) return expect_change(Ordinal{ordinal});
+}
+
+void Prober::ask_often(Ordinal ordinal, int times) {
+    if (times == 0) return;
+    often_.set(milliseconds(25), [this, ordinal, times] {
+        ask_often(ordinal, times - 1);
+        ask_now(ordinal);
+    });
 }
 
 void Prober::tick() {

@@ -34,6 +34,10 @@ class Prober {
     }
     // Probes this replica at once, because there is news of it.
     void ask_now(Ordinal ordinal);
+    // Probes this replica often for a moment, because its member is about to start or to become a
+    // voter. Each step of an admission would otherwise wait for the next period.
+    void expect_change(Ordinal ordinal);
+    void expect_change(MemberId member);
     // Probes all replicas at once. From now on, only answers to probes that begin after this call
     // are posted.
     void ask_anew();
@@ -52,6 +56,7 @@ class Prober {
     };
 
     void tick();
+    void ask_often(Ordinal ordinal, int times);
     void ask(Ordinal ordinal);
     void answered(Ordinal ordinal, const MemberStatus& status, std::optional<MemberList> list);
     void was_silent(Ordinal ordinal);
@@ -59,6 +64,7 @@ class Prober {
 
     Loop& loop_;
     Timer timer_;
+    Timer often_{loop_};
     Tasks& tasks_;
     Members& members_;
     Settings settings_;

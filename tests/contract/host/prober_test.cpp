@@ -33,5 +33,33 @@ TEST(Prober, WhatAnEtcdSaidBeforeItEndedIsNoWordOfTheNextOne) {
     tasks.stop();
 }
 
+TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
+    etcd::test::Cluster cluster({});
+    const etcd::Endpoint& own = cluster.at(0).endpoint();
+    Settings settings;
+    settings.addresses = {{cluster.at(0).name(), own.peer_url, own.client_url}};
+    settings.policy.probe_period = hours(1);
+    Loop loop;
+    Tasks tasks(loop, 1);
+    Members members(settings, own, std::nullopt, std::nullopt);
+    Prober prober(loop, tasks, members, settings, [](const Observation&) {});
+    const auto sees_a_write = [&](const auto& after_write) {
+        const Revision written =
+            etcd::test::must(cluster.at(0).client().put("a", "1", etcd::test::patience));
+        after_write();
+        return test::eventually([&] {
+            loop.run_one(milliseconds(100));
+            return prober.latest().contains(0) && prober.latest().at(0).revision == written;
+        });
+    };
+    prober.own_runs(true);
+    // The second call finds that the member serves, so the next regular probe is an hour away.
+    for (int call = 0; call < 2; ++call)
+        EXPECT_TRUE(sees_a_write([&] { prober.probe({Ordinal{0}}); }));
+    EXPECT_TRUE(sees_a_write([&] { prober.expect_change(prober.latest().at(0).member_id); }));
+    prober.stop();
+    tasks.stop();
+}
+
 }  // namespace
 }  // namespace quorate::host
