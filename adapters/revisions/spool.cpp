@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -57,14 +58,18 @@ Result<void> check(store::ObjectStore& files, const Piece& piece) {
         files, piece, {}, [](const etcd::Change&) {}, ignored);
 }
 
+// The name of a snapshot has one dot: 20261221T232049.909Z-r7.
+std::string snapshot_before(const std::string& piece) {
+    return piece.substr(0, piece.find('.', piece.find('.') + 1));
+}
+
 // By snapshot, the oldest first.
 std::map<std::string, std::vector<Piece>> pieces_in(store::ObjectStore& files) {
     std::map<std::string, std::vector<Piece>> all;
     const auto objects = files.objects();
     if (!objects) return all;
     for (const auto& [name, size] : *objects) {
-        // The name of a snapshot has one dot: 20261221T232049.909Z-r7.
-        const std::string snapshot = name.substr(0, name.find('.', name.find('.') + 1));
+        const std::string snapshot = snapshot_before(name);
         if (auto piece = piece_of(name, snapshot)) all[snapshot].push_back(std::move(*piece));
     }
     for (auto& [snapshot, pieces] : all)
@@ -72,6 +77,45 @@ std::map<std::string, std::vector<Piece>> pieces_in(store::ObjectStore& files) {
                   [](const Piece& a, const Piece& b) { return a.first < b.first; });
     return all;
 }
+
+class StoreWithSpool final : public store::ObjectStore {
+  public:
+    StoreWithSpool(std::unique_ptr<ObjectStore> store, std::unique_ptr<ObjectStore> spool)
+        : store_(std::move(store)), spool_(std::move(spool)) {}
+
+    Result<std::vector<store::Object>> objects() override {
+        auto all = store_->objects();
+        if (!all) return all;
+        const auto spooled = spool_->objects();
+        if (!spooled) return spooled;
+        std::set<std::string> stored;
+        for (const store::Object& one : *all)
+            stored.insert(one.name);
+        for (const store::Object& one : *spooled) {
+            const std::string snapshot = snapshot_before(one.name);
+            if (!piece_of(one.name, snapshot) || stored.contains(one.name) ||
+                !stored.contains(manifest_object(snapshot)))
+                continue;
+            waiting_.insert(one.name);
+            all->push_back(one);
+        }
+        std::sort(all->begin(), all->end(),
+                  [](const auto& a, const auto& b) { return a.name < b.name; });
+        return all;
+    }
+    Result<void> read(const std::string& name, const store::Sink& to) override {
+        return (waiting_.contains(name) ? spool_ : store_)->read(name, to);
+    }
+    Result<std::unique_ptr<store::Upload>> create(const std::string& name) override {
+        return store_->create(name);
+    }
+    Result<void> remove(const std::string& name) override { return store_->remove(name); }
+
+  private:
+    std::unique_ptr<ObjectStore> store_;
+    std::unique_ptr<ObjectStore> spool_;
+    std::set<std::string> waiting_;  // listed, and only in the spool
+};
 
 }  // namespace
 
@@ -127,6 +171,13 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
         }
     }
     return sent;
+}
+
+std::unique_ptr<store::ObjectStore> Spool::laid_over(
+    std::unique_ptr<store::ObjectStore> store) const {
+    auto files = store::open_store(pieces_);
+    if (!files) return store;  // no backup has run here
+    return std::make_unique<StoreWithSpool>(std::move(store), std::move(*files));
 }
 
 // Not synced: a crash of the machine may lose it, and costs no more than a new snapshot.

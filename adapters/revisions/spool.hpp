@@ -43,6 +43,10 @@ class Spool {
     // here. The others wait for two weeks. `snapshot`: is looked for in any case; empty: none.
     Result<Sent> send(store::ObjectStore& to, const std::string& snapshot) const;
 
+    // `store` as it would read after send(). Changes neither side, so it also works for a store
+    // that is read-only, or only a copy of the one that these pieces wait for.
+    std::unique_ptr<store::ObjectStore> laid_over(std::unique_ptr<store::ObjectStore> store) const;
+
     // Where the next program goes on; nullopt: unknown.
     void note(const Position& position) const;
     std::optional<Position> noted() const;

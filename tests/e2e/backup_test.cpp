@@ -9,6 +9,7 @@
 #include <random>
 #include <thread>
 
+#include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/revisions/content.hpp"
@@ -307,6 +308,35 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
         });
     const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
     EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
+}
+
+TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
+    const test::TempDir dir;
+    const fs::path store = dir / "store";
+    fs::create_directory(store);
+    Cluster cluster(
+        {.replicas = 1, .policy = "parallel", .set = {"backup_store=" + store.string()}});
+    const auto put_and_await_backup = [&](const std::string& key) {
+        const auto revision =
+            std::get<Revision>(cluster.serving_client()->put(key, "value", seconds(30)));
+        cluster.await("the backup to read " + key, [&] {
+            const auto position = revisions::Spool(cluster.layout().spool()).noted();
+            return position && position->reached >= revision;
+        });
+    };
+    put_and_await_backup("early");
+    fs::rename(store, dir / "copy");
+    put_and_await_backup("spooled");
+    ASSERT_EQ(cluster.command({"down"}).status, 0);
+    fs::remove_all(cluster.volume(0));
+    fs::create_directory(store);
+    const auto in_copy = names_in(dir / "copy").value();
+    const Ran begun = cluster.command({"up", "--detach", "--from", dir / "copy"});
+    ASSERT_EQ(begun.status, 0) << begun.err;
+    cluster.await_steady(1);
+    EXPECT_EQ(std::get<std::vector<std::string>>(cluster.serving_client()->keys("", seconds(30))),
+              (std::vector<std::string>{"early", "spooled"}));
+    EXPECT_EQ(names_in(dir / "copy").value(), in_copy) << "a restore only reads its store";
 }
 
 struct SharedStore : testing::Test {

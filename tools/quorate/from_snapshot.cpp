@@ -14,6 +14,7 @@
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/deltas.hpp"
 #include "adapters/revisions/snapshot.hpp"
+#include "adapters/revisions/spool.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"
@@ -35,6 +36,12 @@ std::optional<fs::path> file_of(const Source& source) {
     std::error_code error;
     if (!fs::is_regular_file(path, error)) return std::nullopt;
     return path;
+}
+
+Result<std::unique_ptr<store::ObjectStore>> store_with_spool(const Source& source) {
+    auto store = store::open_store(source.place);
+    if (!store || source.spool.empty()) return store;
+    return revisions::Spool(source.spool).laid_over(std::move(*store));
 }
 
 // Takes what turned out to be damaged off the list, so that the rest can still be used: a piece
@@ -176,7 +183,7 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
                 "holds another snapshot than when the restore was planned; plan it again", *file);
         return Fetched{source.place, {}, {}, *sha256};
     }
-    auto store = store::open_store(source.place);
+    auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
     const auto listed = revisions::list_snapshots(**store);
     if (!listed) return tl::unexpected(listed.error());
@@ -218,7 +225,7 @@ Result<Bytes> check_source(const Source& source) {
     std::error_code error;
     if (source.place.find("://") == std::string::npos && !fs::exists(source.place, error))
         return refused("there is no such file or directory", source.place);
-    auto store = store::open_store(source.place);
+    auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
     const auto listed = revisions::list_snapshots(**store);
     if (!listed) return tl::unexpected(listed.error());

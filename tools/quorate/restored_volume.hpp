@@ -17,12 +17,13 @@
 namespace quorate::cli {
 
 struct Source {
-    std::string place;              // a store, or the file of a plain snapshot of etcd
-    std::string name;               // of a snapshot in the store; empty: the newest
-    std::string private_key = {};   // file, for one that is encrypted
-    revisions::Moment moment = {};  // of a continuous backup; none and no name: the newest
-    std::string sha256 = {};        // of the snapshot in a file, in hex; empty: any
-    Lineage cluster = {};           // whose snapshots are taken first; empty: any
+    std::string place;                 // a store, or the file of a plain snapshot of etcd
+    std::string name;                  // of a snapshot in the store; empty: the newest
+    std::string private_key = {};      // file, for one that is encrypted
+    revisions::Moment moment = {};     // of a continuous backup; none and no name: the newest
+    std::string sha256 = {};           // of the snapshot in a file, in hex; empty: any
+    Lineage cluster = {};              // whose snapshots are taken first; empty: any
+    std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
 };
 
 inline constexpr const char* identity_help =
@@ -72,8 +73,8 @@ class RestoredVolume {
     // snapshot's name.
     Result<std::string> prepare(const Source& source, Revision served);
 
-    // The same from a plain snapshot of etcd that `write` makes. Its clients go on with the new
-    // cluster, so all its revisions stay as they are.
+    // The same from a file that `write` makes with revisions::SnapshotWriter. Its clients go on
+    // with the new cluster, so all its revisions stay as they are.
     using Write = std::function<Result<void>(const std::filesystem::path& to)>;
     Result<void> prepare_unchanged(const Write& write);
 

@@ -175,6 +175,15 @@ Result<Desired> desired_of(const UpArguments& arguments, const local::Layout& la
     return desired;
 }
 
+// --from, with what is left of a cluster that has lost its volumes.
+Source source_for(const UpArguments& arguments, const local::Layout& layout) {
+    Source source = arguments.from;
+    source.spool = layout.spool();
+    if (const auto record = local::read_record(layout.record()); record && *record)
+        source.cluster = (*record)->lineage;
+    return source;
+}
+
 Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (arguments.from.place.empty()) {
         if (!is_half_begun(plan.layout)) return {};
@@ -193,7 +202,7 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     }
     if (plan.desired.replicas == 0)
         return refused("begins no cluster without a replica; add --replicas 3", "--from");
-    const auto size = check_source(arguments.from);
+    const auto size = check_source(source_for(arguments, plan.layout));
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
     return check_volumes_are_empty(plan.layout);
@@ -420,10 +429,7 @@ Exit up(const UpArguments& arguments) {
         auto place = place_on_one_machine(layout, planned->setup);
         if (!place) return fail(Exit::usage, place.error());
         RestoredVolume volume(std::move(*place));
-        Source source = arguments.from;
-        if (const auto record = local::read_record(layout.record()); record && *record)
-            source.cluster = (*record)->lineage;
-        const auto name = volume.prepare(source, Revision{});
+        const auto name = volume.prepare(source_for(arguments, layout), Revision{});
         if (!name) return unusable(name.error());
         if (auto put = volume.put_in_place("interrupted-restore"); !put)
             return fail(Exit::failed, put.error());
