@@ -2,8 +2,14 @@
 
 #include <array>
 #include <cstddef>
+#include <cstring>
 
 #include "adapters/disk/bytes.hpp"
+
+#ifdef __x86_64__
+#include <nmmintrin.h>
+#include <wmmintrin.h>
+#endif
 
 namespace quorate::disk {
 namespace {
@@ -56,10 +62,36 @@ constexpr std::array<std::uint32_t, 64> make_powers() {
 
 constexpr std::array<std::uint32_t, 64> powers = make_powers();
 
+#ifdef __x86_64__
+bool has_crc_instructions() {
+    return __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
+}
+
+// Takes all whole words off `bytes`.
+[[gnu::target("sse4.2")]] std::uint32_t add_words(std::uint64_t crc, std::string_view& bytes) {
+    for (std::uint64_t word = 0; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
+        std::memcpy(&word, bytes.data(), sizeof word);
+        crc = _mm_crc32_u64(crc, word);
+    }
+    return static_cast<std::uint32_t>(crc);
+}
+
+// As product(): the CRC instruction reduces the half with x^32 and above.
+[[gnu::target("sse4.2,pclmul")]] std::uint32_t fast_product(std::uint32_t a, std::uint32_t b) {
+    const __m128i full = _mm_clmulepi64_si128(_mm_cvtsi64_si128(a), _mm_cvtsi64_si128(b), 0);
+    const std::uint64_t bits = static_cast<std::uint64_t>(_mm_cvtsi128_si64(full)) << 1;
+    return _mm_crc32_u32(0, static_cast<std::uint32_t>(bits)) ^
+           static_cast<std::uint32_t>(bits >> 32);
+}
+#endif
+
 }  // namespace
 
 std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes) {
     crc = ~crc;
+#ifdef __x86_64__
+    if (has_crc_instructions()) crc = add_words(crc, bytes);
+#endif
     while (bytes.size() >= 8) {
         const std::uint64_t word = load_le64(bytes) ^ crc;
         crc = 0;
@@ -73,8 +105,12 @@ std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes) {
 }
 
 std::uint32_t crc32c_of_both(std::uint32_t first, std::uint32_t second, std::uint64_t size) {
+    auto* multiply = product;
+#ifdef __x86_64__
+    if (has_crc_instructions()) multiply = fast_product;
+#endif
     for (std::size_t k = 0; size != 0; ++k, size >>= 1)
-        if ((size & 1) != 0) first = product(powers[k], first);
+        if ((size & 1) != 0) first = multiply(powers[k], first);
     return first ^ second;
 }
 

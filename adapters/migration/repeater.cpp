@@ -148,11 +148,14 @@ void Repeater::renew_leases(etcd::Client& target) {
 }
 
 Result<void> Repeater::compare(etcd::Client& target) const {
-    const Revision now = target.status(call_deadline).revision;
-    if (now > reached_) return changed_by_another(now, reached_);
-    const auto answer = target.hash(reached_, hash_deadline);
+    // Of "now": for the newest revision by its number, Client::hash reads the whole store twice.
+    const auto answer = target.hash(Revision{}, hash_deadline);
     const auto* said = std::get_if<ContentHash>(&answer);
     if (said == nullptr) return failure_of(answer);
+    if (said->revision > reached_) return changed_by_another(said->revision, reached_);
+    if (said->revision < reached_)
+        return refused("lacks the changes after revision " + std::to_string(said->revision.value),
+                       new_etcd);
     const auto own = log_.hash(reached_, said->compact_revision);
     if (own && *own != said->hash)
         return refused(

@@ -1,12 +1,34 @@
 #include "adapters/revisions/log_hash.hpp"
 
 #include <algorithm>
-#include <numeric>
-#include <tuple>
 
 #include "adapters/disk/checksum.hpp"
 
 namespace quorate::revisions {
+namespace {
+
+// Hashes of keys, in one array. A migration computes the log's hash while writes are stopped, so
+// there is no time to sort the keys or to allocate a node for each.
+class KeySet {
+  public:
+    explicit KeySet(std::size_t most) : keys_(most + most / 2 + 1), taken_(keys_.size()) {}
+
+    // False: it was there already.
+    bool insert(std::uint64_t key) {
+        std::size_t at = key % keys_.size();
+        for (; taken_[at]; at = (at + 1) % keys_.size())
+            if (keys_[at] == key) return false;
+        taken_[at] = true;
+        keys_[at] = key;
+        return true;
+    }
+
+  private:
+    std::vector<std::uint64_t> keys_;
+    std::vector<bool> taken_;
+};
+
+}  // namespace
 
 void LogHash::add(const RecordKey& key, std::string_view record) {
     const std::string place = key.bytes();
@@ -48,19 +70,14 @@ std::size_t LogHash::count_until(Revision at) const {
 }
 
 std::vector<bool> LogHash::counted(std::size_t count, Revision compacted) const {
-    std::vector<std::uint32_t> by_key(count);
-    std::iota(by_key.begin(), by_key.end(), 0);
-    std::sort(by_key.begin(), by_key.end(), [&](std::uint32_t a, std::uint32_t b) {
-        return std::tie(records_[a].key, a) < std::tie(records_[b].key, b);
-    });
+    KeySet seen(count);
     std::vector<bool> counts(count);
     bool any_lives = false;
-    for (std::size_t i = 0; i < count; ++i) {
-        const Record& record = records_[by_key[i]];
-        const bool newest = i + 1 == count || records_[by_key[i + 1]].key != record.key;
-        const bool lives = newest && !record.deletes;
+    for (std::size_t i = count; i-- > 0;) {
+        const Record& record = records_[i];
+        const bool lives = seen.insert(record.key) && !record.deletes;
         any_lives |= lives;
-        counts[by_key[i]] = lives || record.revision > compacted.value;
+        counts[i] = lives || record.revision > compacted.value;
     }
     if (!any_lives) counts.clear();
     return counts;

@@ -94,6 +94,16 @@ TEST_F(Follower, AnotherClientOfTheNewEtcdIsNoticed) {
         << followed.error().what;
 }
 
+TEST_F(Follower, OtherContentAndMissingRevisionsAreNoticed) {
+    begin();
+    for (const std::string& change :
+         {std::string("UPDATE kine SET value = 'other' WHERE id = 1"), insert("/c")}) {
+        must(kine->run(change));
+        const Revision newest = must(source->copy(dir / "other"));
+        EXPECT_FALSE(must(Repeater::begin(dir / "other", newest)).compare(etcd.client())) << change;
+    }
+}
+
 // A copy holds it, since no client has to send it then.
 TEST_F(Follower, AValueThatIsTooLargeForARequestNeedsACopy) {
     begin();
