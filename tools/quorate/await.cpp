@@ -1,5 +1,6 @@
 #include "tools/quorate/await.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -39,7 +40,9 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
 }
 
 Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(timeout.us);
+    using Clock = std::chrono::steady_clock;
+    const auto began = Clock::now();
+    const auto deadline = began + std::chrono::microseconds(timeout.us);
     for (;;) {
         const nlohmann::json status = cluster_status(layout);
         if (has_come(awaited, status)) return Exit::ok;
@@ -47,9 +50,11 @@ Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout) {
             return fail(Exit::unreachable, layout.root().string() +
                                                ": nothing runs here any more; start it with "
                                                "quorate up");
-        if (std::chrono::steady_clock::now() >= deadline)
-            return did_not_come(awaited, status, timeout);
-        std::this_thread::sleep_for(look_period);  // agents answer questions, and send no events
+        if (Clock::now() >= deadline) return did_not_come(awaited, status, timeout);
+        // A short wait must not end a whole period late.
+        const auto pause =
+            std::clamp<Clock::duration>((Clock::now() - began) / 50, look_period / 10, look_period);
+        std::this_thread::sleep_for(pause);  // agents answer questions, and send no events
     }
 }
 
