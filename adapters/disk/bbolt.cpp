@@ -217,6 +217,9 @@ class Walk {
         return walk_page(meta_.root, top, 0);
     }
 
+    // run() does not enter this bucket, and only notes its root there.
+    void skip(FirstBucket& bucket) { skipped_ = &bucket; }
+
     // Reads the list of free pages only for its length.
     Result<std::vector<bool>> used_pages() {
         if (meta_.free_list != UINT64_MAX)
@@ -324,6 +327,10 @@ class Walk {
                       .name = std::string(element.key),
                       .last_key = std::nullopt};
         const std::uint64_t root = load_le64(element.value);
+        if (skipped_ != nullptr && skipped_->name == bucket.name) {
+            skipped_->root = root;
+            return {};
+        }
         if (root != 0) return walk_page(root, bucket, depth + 1);
         const std::string_view image = element.value.substr(bucket_header_size);
         const Page page(image, parent.offset_of(image));
@@ -341,6 +348,7 @@ class Walk {
     const File& file_;
     Meta meta_;
     const SeeRecord& see_;
+    FirstBucket* skipped_ = nullptr;
     std::vector<bool> seen_;
     std::array<std::string, depth_max + 1> images_;  // the page that is read at each depth
     std::uint64_t elements_ = 0;
@@ -384,6 +392,25 @@ Result<DbPages> walk_db(const fs::path& path, const SeeRecord& see) {
     auto used = walk.used_pages();
     if (!used) return tl::unexpected(used.error());
     return DbPages{db->meta.page_size, std::move(*used)};
+}
+
+Result<FirstBucket> walk_db_after(const fs::path& path, const std::string& name,
+                                  const SeeRecord& see) {
+    auto db = open_db(path);
+    if (!db) return tl::unexpected(db.error());
+    FirstBucket first{.name = name};
+    Walk walk(db->file, db->meta, see);
+    walk.skip(first);
+    if (auto walked = walk.run(); !walked) return tl::unexpected(walked.error());
+    const auto used = walk.used_pages();
+    if (!used) return tl::unexpected(used.error());
+    const auto others = std::find(used->begin() + 2, used->end(), true);  // after the meta pages
+    const auto end = static_cast<std::uint64_t>(others - used->begin());
+    if (first.root == 0 || first.root >= end ||
+        std::find(others, used->end(), false) != used->end())
+        return refused("the db does not begin with bucket " + name, path.string());
+    first.end = end * db->meta.page_size;
+    return first;
 }
 
 }  // namespace quorate::disk

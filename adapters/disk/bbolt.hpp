@@ -57,4 +57,15 @@ struct DbPages {
 // The same walk, for any reader.
 Result<DbPages> walk_db(const std::filesystem::path& path, const SeeRecord& see);
 
+// The bucket that DbWriter wrote first: all other pages come after its own.
+struct FirstBucket {
+    std::string name;
+    std::uint64_t root = 0;  // its page
+    std::uint64_t end = 0;   // offset in the file
+};
+
+// Walks all buckets but the first, which is not read. Refused: `name` is not the first.
+Result<FirstBucket> walk_db_after(const std::filesystem::path& path, const std::string& name,
+                                  const SeeRecord& see);
+
 }  // namespace quorate::disk

@@ -59,6 +59,16 @@ DbWriter::DbWriter(const std::filesystem::path& to, Sync sync)
     if (file_.get() < 0) error_ = errno;
 }
 
+DbWriter::DbWriter(const std::filesystem::path& file, const FirstBucket& kept)
+    : path_(file),
+      file_(::open(file.c_str(), O_WRONLY | O_CLOEXEC)),
+      sync_(Sync::none),
+      next_page_(kept.end / size_of_page) {
+    if (file_.get() < 0 || ::ftruncate(file_.get(), static_cast<off_t>(kept.end)) != 0)
+        error_ = errno;
+    roots_[kept.name] = kept.root;
+}
+
 void DbWriter::begin_bucket(const std::string& name) {
     end_bucket();
     bucket_ = name;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "adapters/base/files.hpp"
+#include "adapters/disk/bbolt.hpp"
 
 namespace quorate::disk {
 
@@ -21,6 +22,9 @@ class DbWriter {
   public:
     // Replaces a file of this name.
     explicit DbWriter(const std::filesystem::path& to, Sync sync = Sync::none);
+    // Continues a file of an earlier DbWriter after its first bucket; the other buckets are
+    // dropped. The file is not valid until finish().
+    DbWriter(const std::filesystem::path& file, const FirstBucket& kept);
 
     // Ends the bucket before it. Each name may come once, in any order.
     void begin_bucket(const std::string& name);

@@ -13,6 +13,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/process/child.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
 
 namespace quorate::host {
 
@@ -189,6 +190,21 @@ Result<revisions::Compacted> restore_compacted(const fs::path& tool, const Resto
     if (auto added = compaction.add_keys(member.to / "member" / "snap" / "db"); !added)
         return tl::unexpected(added.error());
     return compacted;
+}
+
+Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& member,
+                               const fs::path& db, Span deadline) {
+    revisions::SnapshotWriter without_keys(member.snapshot);
+    const auto keys =
+        disk::walk_db_after(db, "key", [&](const auto& record) { without_keys.keep(record); });
+    if (!keys) return tl::unexpected(keys.error());
+    if (auto written = without_keys.finish(); !written) return written;
+    if (auto restored = restore_snapshot(tool, member, deadline); !restored) return restored;
+    const fs::path restored = member.to / "member" / "snap" / "db";
+    revisions::SnapshotWriter whole(restored, db, *keys);
+    const auto rest = disk::walk_db(restored, [&](const auto& record) { whole.keep(record); });
+    if (!rest) return tl::unexpected(rest.error());
+    return whole.finish_database();
 }
 
 }  // namespace quorate::host

@@ -66,4 +66,9 @@ Result<revisions::Compacted> restore_compacted(const std::filesystem::path& tool
                                                const RestoredMember& member,
                                                revisions::ToCompact from, Span deadline);
 
+// The same with all revisions of `db`, a file of revisions::SnapshotWriter with or without its
+// trailer. That file becomes the member's database, so its keys are neither read nor copied.
+Result<void> restore_by_moving(const std::filesystem::path& tool, const RestoredMember& member,
+                               const std::filesystem::path& db, Span deadline);
+
 }  // namespace quorate::host

@@ -30,8 +30,8 @@ class Source {
     // For people, without credentials: "kine in PostgreSQL at db:5432".
     virtual std::string name() const = 0;
 
-    // Writes all of it, as of one moment, as a plain snapshot of etcd with the same revisions.
-    // Returns the newest one.
+    // Writes all of it, as of one moment, as a database of etcd with the same revisions, by
+    // revisions::SnapshotWriter. Returns the newest one.
     virtual Result<Revision> copy(const std::filesystem::path& to) = 0;
 
     // What was written after the copy or the last call; waits up to `patience` when there is

@@ -25,22 +25,9 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
                    file);
 }
 
-// All is read at one moment, also while kine writes.
-Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to) {
-    if (auto begun = database.run(database.dialect().begin); !begun) return begun;
-    if (auto whole = check_whole(database, file); !whole) return whole;
-    const auto newest = database.number(database.dialect().newest_id);
-    if (!newest) return tl::unexpected(newest.error());
-    const auto read = read_kine(database, Revision{*newest}, to);
-    return read ? Result<void>() : tl::unexpected(read.error());
-}
-
-}  // namespace
-
-Result<KineLog> read_kine(sql::Connection& database, Revision newest, const fs::path& to) {
+Result<KineLog> add_rows(sql::Connection& database, Revision newest, SnapshotWriter& writer) {
     const auto compacted = compacted_by_kine(database);
     if (!compacted) return tl::unexpected(compacted.error());
-    SnapshotWriter writer(to);
     KineLog log;
     Revision written;
     auto read = database.run(kine_rows(Revision{}, newest), [&](const sql::Row& row) {
@@ -55,7 +42,27 @@ Result<KineLog> read_kine(sql::Connection& database, Revision newest, const fs::
     if (newest > written)
         writer.add(RecordKey({newest.value, 0}, true).bytes(), record_of({.key = high_water}));
     if (*compacted != Revision{}) writer.compact(*compacted);
-    if (auto finished = writer.finish(); !finished) return tl::unexpected(finished.error());
+    return log;
+}
+
+// All is read at one moment, also while kine writes.
+Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to) {
+    if (auto begun = database.run(database.dialect().begin); !begun) return begun;
+    if (auto whole = check_whole(database, file); !whole) return whole;
+    const auto newest = database.number(database.dialect().newest_id);
+    if (!newest) return tl::unexpected(newest.error());
+    SnapshotWriter writer(to, disk::Sync::follows);
+    const auto read = add_rows(database, Revision{*newest}, writer);
+    return read ? writer.finish() : tl::unexpected(read.error());
+}
+
+}  // namespace
+
+Result<KineLog> read_kine(sql::Connection& database, Revision newest, const fs::path& to) {
+    SnapshotWriter writer(to, disk::Sync::follows);
+    auto log = add_rows(database, newest, writer);
+    if (!log) return log;
+    if (auto written = writer.finish_database(); !written) return tl::unexpected(written.error());
     return log;
 }
 

@@ -16,7 +16,8 @@ namespace quorate::revisions {
 Result<void> read_kine(const std::filesystem::path& database, const std::filesystem::path& to);
 
 // The same from a connection that sees the table as of one moment. `newest`: the last id that was
-// handed out until then. Returns the log, which goes on with the rows after it.
+// handed out until then. Returns the log, which goes on with the rows after it. The file
+// has no trailer and is not synced: it is meant to become the database of a member.
 Result<KineLog> read_kine(sql::Connection& database, Revision newest,
                           const std::filesystem::path& to);
 

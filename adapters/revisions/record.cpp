@@ -50,7 +50,9 @@ std::int64_t lease_of(std::string_view record) {
 }
 
 std::string record_of(const KeyValue& fields) {
+    constexpr std::size_t tags_and_numbers = 6 * (1 + 10);  // at most
     std::string record;
+    record.reserve(fields.key.size() + fields.value.size() + tags_and_numbers);
     const auto put_text = [&](char tag, std::string_view text) {
         if (text.empty()) return;
         record += tag;

@@ -36,13 +36,16 @@ std::string lease_record(std::int64_t id, Span ttl) {
 }  // namespace
 
 SnapshotWriter::SnapshotWriter(fs::path to, disk::Sync sync)
-    : to_(std::move(to)), file_(work(), sync) {
+    : to_(std::move(to)), work_(to_.string() + ".written"), file_(work_, sync) {
     file_.begin_bucket("key");
 }
 
+SnapshotWriter::SnapshotWriter(fs::path to, const fs::path& from, const disk::FirstBucket& keys)
+    : to_(std::move(to)), work_(from), file_(work_, keys) {}
+
 SnapshotWriter::~SnapshotWriter() {
     std::error_code ignored;
-    fs::remove(work(), ignored);
+    fs::remove(work_, ignored);
 }
 
 void SnapshotWriter::add(std::string_view key, std::string_view record) { file_.add(key, record); }
@@ -63,8 +66,8 @@ void SnapshotWriter::compact(Revision at) {
 Result<void> SnapshotWriter::finish() {
     if (auto written = write_rest(); !written) return written;
     std::error_code error;
-    const std::uint64_t size = fs::file_size(work(), error);
-    if (auto sealed = write_trailer(work(), size); !sealed) return sealed;
+    const std::uint64_t size = fs::file_size(work_, error);
+    if (auto sealed = write_trailer(work_, size); !sealed) return sealed;
     return put_in_place();
 }
 
@@ -86,7 +89,7 @@ Result<void> SnapshotWriter::write_rest() {
 
 Result<void> SnapshotWriter::put_in_place() {
     std::error_code error;
-    fs::rename(work(), to_, error);
+    fs::rename(work_, to_, error);
     if (error) return failed("rename", error.value(), to_);
     return {};
 }

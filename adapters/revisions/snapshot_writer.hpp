@@ -19,6 +19,10 @@ class SnapshotWriter {
   public:
     // Until finish() a file of this name stays as it is.
     explicit SnapshotWriter(std::filesystem::path to, disk::Sync sync = disk::Sync::none);
+    // Takes over the keys of `from`, a file of another SnapshotWriter, by moving that file. No key
+    // can be added.
+    SnapshotWriter(std::filesystem::path to, const std::filesystem::path& from,
+                   const disk::FirstBucket& keys);
     ~SnapshotWriter();  // removes what was not finished
 
     // To bucket `key`, in the order of its keys.
@@ -37,9 +41,9 @@ class SnapshotWriter {
   private:
     Result<void> write_rest();
     Result<void> put_in_place();
-    std::filesystem::path work() const { return to_.string() + ".written"; }
 
     std::filesystem::path to_;
+    std::filesystem::path work_;
     disk::DbWriter file_;
     std::map<std::string, std::map<std::string, std::string>> others_;  // all small buckets
 };

@@ -71,6 +71,7 @@ struct RestoredVolume::Parts {
     fs::path work() const { return disk::workplace(place.volume) / "from-snapshot"; }
     fs::path snapshot() const { return work() / "snapshot.db"; }
     fs::path changes() const { return work() / "changes.db"; }  // after it, if there are any
+    fs::path without_keys() const { return work() / "without-keys.db"; }
 
     Result<void> begin() {
         std::error_code ignored;
@@ -90,7 +91,7 @@ struct RestoredVolume::Parts {
     // The replicas may need the room.
     void delete_sources() const {
         std::error_code ignored;
-        for (const fs::path& file : {snapshot(), changes(), work() / "without-keys.db"})
+        for (const fs::path& file : {snapshot(), changes(), without_keys()})
             fs::remove(file, ignored);
     }
 
@@ -99,7 +100,7 @@ struct RestoredVolume::Parts {
         const auto tool = host::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         const auto done =
-            host::restore_compacted(*tool, member_from(work() / "without-keys.db"),
+            host::restore_compacted(*tool, member_from(without_keys()),
                                     {snapshot(), served, revisions_since(), changes()}, deadline);
         if (!done) return tl::unexpected(done.error());
         if (done->authentication_is_off)
@@ -112,7 +113,7 @@ struct RestoredVolume::Parts {
     Result<void> make_same_data() {
         const auto tool = host::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
-        return host::restore_snapshot(*tool, member_from(snapshot()), deadline);
+        return host::restore_by_moving(*tool, member_from(without_keys()), snapshot(), deadline);
     }
 
     // With a new nonce: the volume may have been one that the cluster no longer used, and if it is

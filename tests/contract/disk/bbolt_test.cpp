@@ -131,5 +131,41 @@ TEST(NewDb, IsLittleLargerThanItsRecordsWhateverTheirSize) {
     }
 }
 
+void write_keys_and_leases(const std::filesystem::path& db, int keys, int leases) {
+    DbWriter writer(db);
+    for (const auto& [bucket, count] : {std::pair{"key", keys}, {"lease", leases}}) {
+        writer.begin_bucket(bucket);
+        for (int i = 0; i < count; ++i)
+            writer.add(std::to_string(1000 + i), std::string(5000, 'x'));
+    }
+    ASSERT_TRUE(writer.finish());
+}
+
+TEST(ContinuedDb, EqualsOneThatWasWrittenAtOnce) {
+    const test::TempDir dir;
+    for (const int keys :
+         {0, 1, 1000}) {  // an empty leaf, one of two pages, two levels of branches
+        write_keys_and_leases(dir / "db", keys, 30);
+        int seen = 0;
+        const auto first = walk_db_after(dir / "db", "key", [&](const DbRecord&) { ++seen; });
+        ASSERT_TRUE(first) << first.error().what;
+        EXPECT_EQ(seen, 30);
+        DbWriter writer(dir / "db", *first);
+        writer.begin_bucket("lease");
+        ASSERT_TRUE(writer.finish());
+        write_keys_and_leases(dir / "expected", keys, 0);
+        EXPECT_TRUE(quorate::read_file(dir / "db", 1 << 24).value() ==
+                    quorate::read_file(dir / "expected", 1 << 24).value())
+            << keys;
+    }
+}
+
+TEST(ContinuedDb, IsRefusedAfterABucketThatIsNotTheFirst) {
+    const test::TempDir dir;
+    write_keys_and_leases(dir / "db", 10, 10);
+    for (const char* name : {"lease", "missing"})
+        EXPECT_FALSE(walk_db_after(dir / "db", name, [](const DbRecord&) {})) << name;
+}
+
 }  // namespace
 }  // namespace quorate::disk
