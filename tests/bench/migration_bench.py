@@ -2,22 +2,31 @@
 """`quorate migrate` of a SQLite control plane, against one put for each key through etcd's API, which is what other
 tools do while the cluster is stopped; prints one JSON object.
 
-    QUORATE_KUBE_DIR=$(tools/kube-versions --dir) tests/bench/migration_bench.py [--build build] [--keys 300000]
+    QUORATE_KUBE_DIR=$(tools/kube-versions --dir) tests/bench/migration_bench.py --etcd $(tools/etcd-versions --path 3.6)
 
-Both sides run one after the other on one machine, each into an etcd of one member that syncs its log. A client writes
-to kine all the time, and to the new etcd as soon as the migration is done. Every process started here is ended here.
+Both sides run one after the other on one machine, each into one member of the same etcd binary, with the same
+certificates, which runs before the clock starts and syncs its log. During `migrate apply` a client writes to kine, and
+to the new etcd as soon as the migration is done. The other side does what k3s does: one client, one put at a time, in
+the order of the keys. Only its puts are timed, not the reading of the keys, and nothing else runs meanwhile.
+
+`steps` has each line that `migrate apply` printed, with the seconds until the next one. Every process started here is
+ended here.
 """
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
 import random
+import shutil
 import socket
 import sqlite3
 import subprocess
 import tempfile
 import time
+
+CLIENT = "tests/bench/migration_client"
 
 
 def free_port():
@@ -39,8 +48,9 @@ def fill(database, keys):
     table.close()
 
 
-def await_answer(address):
-    while subprocess.run(["etcdctl", "--endpoints", address, "get", "x"], capture_output=True, check=False).returncode:
+def await_answer(address, env=None):
+    while subprocess.run(["etcdctl", "--endpoints", address, "get", "x"], env=env, capture_output=True,
+                         check=False).returncode:
         time.sleep(0.2)
 
 
@@ -49,64 +59,99 @@ def client_variables(folder):
     return dict(line.removeprefix("export ").replace("'", "").split("=", 1) for line in lines if "=" in line)
 
 
+@contextlib.contextmanager
+def running(command, stdout=subprocess.DEVNULL, **more):
+    with subprocess.Popen(command, stdout=stdout, stderr=subprocess.DEVNULL, text=True, **more) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def output_of(command, **more):
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, **more).stdout
+
+
+def timed_steps(command):
+    """Runs it, and returns (seconds, line) for its start and for each line that it prints."""
+    os.sync()  # or the disk would still be busy with the preparation
+    marks = [(time.monotonic(), "start")]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        marks += [(time.monotonic(), line.strip()) for line in process.stdout]
+    if process.returncode:
+        raise subprocess.CalledProcessError(process.returncode, command)
+    ends = [at for at, _ in marks[1:]] + [time.monotonic()]
+    return [(end - at, line) for (at, line), end in zip(marks, ends)]
+
+
+def migrate(options, database, cluster):
+    """Returns the steps of `migrate apply`, and the report of the client that wrote meanwhile."""
+    def quorate(*words):
+        return [options.build / "tools/quorate/quorate", *words, "--dir", cluster]
+
+    address = f"http://127.0.0.1:{free_port()}"
+    done = database.with_name("done")
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(running(
+            [f"{os.environ['QUORATE_KUBE_DIR']}/kine/kine", "--endpoint",
+             f"sqlite://{database}?_journal=WAL&cache=shared&_busy_timeout=30000", "--listen-address", address,
+             "--metrics-bind-address", "0"]))
+        await_answer(address)
+        output_of(quorate("up", "--detach", "--replicas", "1", "--etcd", options.etcd, "--port-base",
+                          str(random.randrange(20000, 30000, 100))))
+        stack.callback(output_of, quorate("down"))
+        output_of(quorate("wait", "--for", "steady"))
+        plan = json.loads(output_of(quorate("migrate", "plan", f"sqlite:{database}", "--output", "json")))
+        variables = client_variables(cluster)
+        writer = stack.enter_context(running(
+            [options.build / CLIENT, "write", address, variables["ETCDCTL_ENDPOINTS"], done, str(options.rate)],
+            env={**os.environ, **variables}, stdout=subprocess.PIPE))
+        steps = timed_steps(quorate("migrate", "apply", "--token", plan["token"], "--then", f"touch {done}"))
+        return steps, json.loads(writer.communicate()[0])
+
+
+def put_each(options, database, cluster):
+    env = {**os.environ, **client_variables(cluster)}
+    del env["ETCDCTL_ENDPOINTS"]
+    pki = pathlib.Path(env["ETCDCTL_CACERT"]).parent
+    url, peer = f"https://127.0.0.1:{free_port()}", f"http://127.0.0.1:{free_port()}"
+    with running([options.etcd, "--data-dir", database.with_name("plain"), "--listen-client-urls", url,
+                  "--advertise-client-urls", url, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                  "--initial-cluster", f"default={peer}", "--cert-file", pki / "peer.crt", "--key-file",
+                  pki / "peer.key", "--trusted-ca-file", pki / "ca.crt", "--client-cert-auth",
+                  # Without a port of its own for HTTP, etcd serves gRPC over TLS by a slower path.
+                  *http_apart(options.etcd)]):
+        await_answer(url, env)
+        os.sync()
+        return json.loads(output_of([options.build / CLIENT, "copy", database, url], env=env))
+
+
+def http_apart(etcd):
+    flag = "--listen-client-http-urls"
+    known = flag in output_of([etcd, "--help"], stderr=subprocess.STDOUT)
+    return [flag, f"https://127.0.0.1:{free_port()}"] if known else []
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", default="build", type=pathlib.Path)
+    parser.add_argument("--etcd", default=shutil.which("etcd"), help="the binary, for both sides")
     parser.add_argument("--keys", type=int, default=300_000)
+    parser.add_argument("--rate", type=float, default=100, help="writes a second to kine; inf: as many as it takes")
     options = parser.parse_args()
     os.environ["ETCDCTL_API"] = "3"
-    quorate = options.build / "tools/quorate/quorate"
-    client = options.build / "tests/bench/migration_client"
-    running = []
     with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder:
-        place = pathlib.Path(folder)
-        database = place / "state.db"
+        database, cluster = pathlib.Path(folder, "state.db"), pathlib.Path(folder, "cluster")
         fill(database, options.keys)
-        try:
-            address = f"http://127.0.0.1:{free_port()}"
-            running.append(subprocess.Popen(
-                [f"{os.environ['QUORATE_KUBE_DIR']}/kine/kine", "--endpoint",
-                 f"sqlite://{database}?_journal=WAL&cache=shared&_busy_timeout=30000", "--listen-address", address,
-                 "--metrics-bind-address", "0"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-            await_answer(address)
-
-            cluster = place / "cluster"
-            in_cluster = ["--dir", cluster]
-            subprocess.run([quorate, "up", "--detach", "--replicas", "1", "--port-base",
-                            str(random.randrange(20000, 30000, 100)), *in_cluster], check=True, stdout=subprocess.DEVNULL)
-            subprocess.run([quorate, "wait", "--for", "steady", *in_cluster], check=True)
-            planned = subprocess.run([quorate, "migrate", "plan", f"sqlite:{database}", "--output", "json", *in_cluster],
-                                     check=True, capture_output=True, text=True)
-            variables = client_variables(cluster)
-            writer = subprocess.Popen([client, "write", address, variables["ETCDCTL_ENDPOINTS"].split(",")[0],
-                                       place / "done"],
-                                      env={**os.environ, **variables}, stdout=subprocess.PIPE, text=True)
-            running.append(writer)
-            begin = time.monotonic()
-            subprocess.run([quorate, "migrate", "apply", "--token", json.loads(planned.stdout)["token"], "--then",
-                            f"touch {place}/done", *in_cluster],
-                           check=True, stdout=subprocess.DEVNULL)
-            migrated = time.monotonic() - begin
-            written = json.loads(writer.communicate()[0])
-            subprocess.run([quorate, "down", *in_cluster], check=True, stdout=subprocess.DEVNULL)
-
-            url, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
-            running.append(subprocess.Popen(
-                ["etcd", "--data-dir", place / "plain", "--listen-client-urls", url, "--advertise-client-urls", url,
-                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster",
-                 f"default={peer}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-            await_answer(url)
-            copied = json.loads(subprocess.run([client, "copy", database, url], check=True, capture_output=True,
-                                               text=True).stdout)
-        finally:
-            for process in running:
-                process.kill()
-                process.wait()
+        steps, written = migrate(options, database, cluster)
+        copied = put_each(options, database, cluster)
+    migrated = sum(seconds for seconds, _ in steps)
     stopped = written["stopped_ms"] / 1000
-    print(json.dumps({"keys": copied["keys"], "writes_meanwhile": written["writes"], "migrate_s": round(migrated, 1),
+    print(json.dumps({"etcd": output_of([options.etcd, "--version"]).split()[2], "keys": copied["keys"],
+                      "writes_meanwhile": written["writes"], "migrate_s": round(migrated, 2),
                       "put_each_s": copied["seconds"], "faster": round(copied["seconds"] / migrated, 1), "target": 40,
-                      "stopped_s": stopped, "stop_shorter": round(copied["seconds"] / stopped), "stop_target": 1000},
-                     indent=1))
+                      "stopped_s": stopped, "stop_shorter": round(copied["seconds"] / stopped), "stop_target": 1000,
+                      "steps": [f"{seconds:.2f} s: {line}" for seconds, line in steps]}, indent=1))
 
 
 if __name__ == "__main__":

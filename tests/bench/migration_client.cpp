@@ -1,8 +1,8 @@
 // The clients of tests/bench/migration_bench.py.
 //
-//   migration_client write OLD NEW FILE
+//   migration_client write OLD NEW FILE RATE
 //       writes to etcd or kine at OLD until that refuses, and to NEW as soon as FILE exists; prints
-//       how long no write succeeded, in milliseconds
+//       how long no write succeeded, in milliseconds. RATE: writes a second, at most
 //   migration_client copy STATE_DB NEW
 //       puts each key that exists to NEW, one request each, as tools do that know only etcd's API;
 //       prints the seconds
@@ -43,7 +43,7 @@ double seconds_since(Clock::time_point begin) {
     return std::chrono::duration<double>(Clock::now() - begin).count();
 }
 
-int write(const std::string& from, const std::string& to, const std::string& file) {
+int write(const std::string& from, const std::string& to, const std::string& file, double rate) {
     const auto old_store = client_of(from);
     const auto new_store = client_of(to);
     auto last = Clock::now();
@@ -52,8 +52,11 @@ int write(const std::string& from, const std::string& to, const std::string& fil
         const std::string key = "/registry/bench/" + std::to_string(++number);
         return std::holds_alternative<Revision>(store.put(key, std::string(500, 'x'), seconds(5)));
     };
-    while (put(*old_store))
+    for (const auto begin = last; put(*old_store);) {
         last = Clock::now();
+        const std::chrono::duration<double> due(number / rate);
+        std::this_thread::sleep_until(begin + due);  // the rate of writes
+    }
     std::printf("{\"writes\": %d, ", number - 1);
     while (!std::filesystem::exists(file) || !put(*new_store))
         std::this_thread::sleep_for(std::chrono::milliseconds(1));  // the measure's resolution
@@ -88,6 +91,6 @@ int copy(const std::string& file, const std::string& to) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    if (argc == 5) return write(argv[2], argv[3], argv[4]);
+    if (argc == 6) return write(argv[2], argv[3], argv[4], std::atof(argv[5]));
     return argc == 4 ? copy(argv[2], argv[3]) : 2;
 }
