@@ -13,6 +13,9 @@ namespace quorate::migration {
 namespace {
 
 constexpr Span source_deadline = seconds(10);
+// etcd serves a watch that begins in the past only every 100 ms [etcd v3.6.11
+// server/storage/mvcc/watchable_store.go syncWatchersLoop].
+constexpr Span shortest_watch = milliseconds(200);
 constexpr Span transfer_deadline = hours(1);
 constexpr Span lease_default = hours(1);  // of one that ended before it could be asked for
 
@@ -42,7 +45,7 @@ class EtcdSource final : public Source {
     }
 
     Result<News> news(Span patience) override {
-        auto answer = client_->changes(reached_, patience);
+        auto answer = client_->changes(reached_, std::max(patience, shortest_watch));
         auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
         if (changes == nullptr) return failure_of(answer, name_);
         const auto fresh = std::find_if(changes->begin(), changes->end(), [&](const auto& change) {

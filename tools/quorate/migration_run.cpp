@@ -51,7 +51,6 @@ class RealMigration final : MigrationPorts {
   private:
     static constexpr std::size_t commands_kept = 10;
     static constexpr std::size_t records_kept = 1000;  // of each command
-    static constexpr Span wait_for_changes = milliseconds(50);
 
     Saved save(MigrationPhase phase) override {
         const MigrationPhase before = std::exchange(state_.phase, phase);
@@ -166,7 +165,7 @@ class RealMigration final : MigrationPorts {
             warn(why);
             return TaskEnded{TaskOutcome::needs_copy};
         };
-        const auto news = source_.news(wait_for_changes);
+        const auto news = source_.news(Span{});
         if (!news && news.error().kind == FailureKind::refused)
             return needs_copy(text_of(news.error()));
         if (!news) return give_up(news.error());
