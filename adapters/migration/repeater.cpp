@@ -1,8 +1,6 @@
 #include "adapters/migration/repeater.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -14,14 +12,17 @@ namespace {
 constexpr const char* new_etcd = "the new etcd";
 constexpr Span call_deadline = seconds(10);
 constexpr Span hash_deadline = minutes(5);  // reads the whole store, half a second for each GB
-// An election takes seconds, and a member that is replaced may take a minute.
-constexpr Span longest_outage = minutes(2);
-constexpr std::chrono::milliseconds pause{100};  // nothing announces a new leader
+
+bool may_pass(Refusal refusal) {
+    return refusal == Refusal::not_reachable || refusal == Refusal::no_leader ||
+           refusal == Refusal::too_many_requests;
+}
 
 template <class T>
 tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer) {
     if (const auto* no = std::get_if<Refused>(&answer))
-        return refused("does not take a change: " + no->text, new_etcd);
+        return may_pass(no->refusal) ? unavailable(no->text, new_etcd)
+                                     : refused("does not take a change: " + no->text, new_etcd);
     const auto* unclear = std::get_if<Unknown>(&answer);
     return unavailable(unclear != nullptr ? unclear->text : "does not answer", new_etcd);
 }
@@ -33,9 +34,12 @@ tl::unexpected<Failure> changed_by_another(Revision now, Revision expected) {
                    new_etcd);
 }
 
-bool may_pass(Refusal refusal) {
-    return refusal == Refusal::not_reachable || refusal == Refusal::no_leader ||
-           refusal == Refusal::too_many_requests;
+// Of the whole cluster. A status is taken before its linearizable read, so the first may be stale.
+Result<Revision> current_revision(etcd::Client& target) {
+    if (target.status(call_deadline).serves)
+        if (const MemberStatus status = target.status(call_deadline); status.answers)
+            return status.revision;
+    return unavailable("does not serve", new_etcd);
 }
 
 }  // namespace
@@ -90,31 +94,29 @@ Result<void> Repeater::grant(etcd::Client& target, std::int64_t lease, Span time
 
 Result<bool> Repeater::write(etcd::Client& target, const std::vector<etcd::Change>& revision) {
     const Revision expected = revision.front().revision;
-    const Instant give_up = clock::since_boot() + longest_outage;
-    for (;;) {
-        const auto answer = target.repeat(revision, call_deadline);
-        const auto* made = std::get_if<Revision>(&answer);
-        const auto* no = std::get_if<Refused>(&answer);
-        // Without an answer the change may have been made.
-        const Revision now = made != nullptr ? *made : target.status(call_deadline).revision;
-        if (now == expected) return true;
-        if (made != nullptr || now > expected) return changed_by_another(now, expected);
-        if (clock::since_boot() >= give_up) return failure_of(answer);
-        if (no != nullptr && no->text.find("lease not found") != std::string::npos) {
-            // It had no keys for a while, and so was not renewed.
-            for (const etcd::Change& change : revision)
-                if (change.lease != 0)
-                    if (auto again = grant(target, change.lease, leases_[change.lease].time);
-                        !again)
-                        return tl::unexpected(again.error());
-        } else if (no != nullptr && no->refusal == Refusal::not_possible &&
-                   !etcd::is_about_users(*no)) {
-            return false;
-        } else if (no != nullptr && !may_pass(no->refusal)) {
-            return failure_of(answer);
-        }
-        std::this_thread::sleep_for(pause);
+    if (is_in_doubt_) {
+        const auto now = current_revision(target);
+        if (!now) return tl::unexpected(now.error());
+        is_in_doubt_ = false;
+        if (*now == expected) return true;
     }
+    auto answer = target.repeat(revision, call_deadline);
+    if (const auto* no = std::get_if<Refused>(&answer);
+        no != nullptr && no->text.find("lease not found") != std::string::npos) {
+        // It had no keys for a while, and so was not renewed.
+        for (const etcd::Change& change : revision)
+            if (change.lease != 0)
+                if (auto again = grant(target, change.lease, leases_[change.lease].time); !again)
+                    return tl::unexpected(again.error());
+        answer = target.repeat(revision, call_deadline);
+    }
+    if (const auto* made = std::get_if<Revision>(&answer))
+        return *made == expected ? Result<bool>(true) : changed_by_another(*made, expected);
+    const auto* no = std::get_if<Refused>(&answer);
+    if (no != nullptr && no->refusal == Refusal::not_possible && !etcd::is_about_users(*no))
+        return false;
+    is_in_doubt_ = true;
+    return failure_of(answer);
 }
 
 Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
@@ -122,7 +124,9 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
         if (auto granted = grant(target, lease, time); !granted)
             return tl::unexpected(granted.error());
     std::vector<etcd::Change> revision;
-    for (auto change = news.changes.begin(); change != news.changes.end();) {
+    auto change = std::find_if(news.changes.begin(), news.changes.end(),
+                               [&](const auto& one) { return one.revision > reached_; });
+    while (change != news.changes.end()) {
         const auto end = std::find_if(change, news.changes.end(), [&](const auto& next) {
             return next.revision != change->revision;
         });
@@ -148,6 +152,8 @@ void Repeater::renew_leases(etcd::Client& target) {
 }
 
 Result<void> Repeater::compare(etcd::Client& target) const {
+    // After its linearizable read, also a follower has applied every write.
+    if (!target.status(call_deadline).serves) return unavailable("does not serve", new_etcd);
     // Of "now": for the newest revision by its number, Client::hash reads the whole store twice.
     const auto answer = target.hash(Revision{}, hash_deadline);
     const auto* said = std::get_if<ContentHash>(&answer);

@@ -28,6 +28,7 @@ class Repeater {
     // Refused: the new etcd made another revision, because a client writes to it or a lease ended
     // there. Then its numbers differ from the source's: begin again with a new copy.
     // False: a change is larger than etcd accepts from a client, so only a new copy can bring it.
+    // Unavailable: call it again with the same news, through any member.
     Result<bool> repeat(etcd::Client& target, const News& news);
 
     // Leases must not end in the new etcd, since that would be a revision of its own. Call it every
@@ -49,7 +50,8 @@ class Repeater {
     Result<bool> write(etcd::Client& target, const std::vector<etcd::Change>& revision);
 
     Revision reached_;
-    Instant leases_checked_;  // since boot; a pass may take longer than a lease lives
+    bool is_in_doubt_ = false;  // the write of the next revision failed, but may have been made
+    Instant leases_checked_;    // since boot; a pass may take longer than a lease lives
     revisions::LogHash log_;
     std::map<std::int64_t, Lease> leases_;
     std::unordered_map<std::string, std::int64_t> leased_;  // keys that have a lease

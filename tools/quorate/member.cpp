@@ -26,8 +26,7 @@ Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::
                                    bool leads) {
     const nlohmann::json* found = nullptr;
     for (const nlohmann::json& member : status["members"])
-        if (member["ready"] == true &&
-            (found == nullptr || ((*found)["role"] == "leader") != leads))
+        if (member["ready"] == true && (found == nullptr || (leads && member["leader"] == true)))
             found = &member;
     if (found == nullptr) return refused("no member serves; see quorate status", layout.root());
     const std::string url = text_in(*found, "client_url");

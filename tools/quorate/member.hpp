@@ -21,7 +21,7 @@ struct ServingMember {
 };
 
 // `status`: of the cluster. Refused: no member serves.
-// A follower, so that the leader's work is not delayed; the leader when there is no other.
+// The first one that is ready.
 Result<ServingMember> serving_member(const local::Layout& layout, const nlohmann::json& status);
 // The leader, for one that writes much; a follower while there is none.
 Result<ServingMember> leading_member(const local::Layout& layout, const nlohmann::json& status);

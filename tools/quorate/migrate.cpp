@@ -70,6 +70,20 @@ Exit run_then(const std::string& command) {
                     "--then");
 }
 
+// Only the control plane is left to start, unless the source has been put back into use.
+Exit apply_when_done(const local::Layout& layout, const MigrationState& state,
+                     const std::string& then) {
+    erase_unused_revision_key(layout);
+    if (then.empty()) return fail(Exit::refused, "this migration is done");
+    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    const auto source = open_source(state.source, scratch.path());  // it may be gone by now
+    if (source && !(*source)->is_closed().value_or(true))
+        return fail(Exit::refused, (*source)->name() +
+                                       ": takes writes again, so this cluster may be out of date; "
+                                       "migrate into an empty cluster");
+    return run_then(then);
+}
+
 // The plan that this token belongs to.
 tl::expected<MigrationState, Exit> planned(const local::Layout& layout, const std::string& token) {
     auto state = read_migration(layout);
@@ -100,8 +114,9 @@ Exit apply(const MigrateArguments& arguments) {
     auto state = planned(layout, arguments.token);
     if (!state) return state.error();
     if (state->phase == MigrationPhase::done)
-        return arguments.then.empty() ? fail(Exit::refused, "this migration is done")
-                                      : run_then(arguments.then);
+        return apply_when_done(layout, *state, arguments.then);
+    if (auto unused = must_have_no_client_writes(layout, *state); !unused)
+        return fail(Exit::refused, unused.error());
     const Exit done = drive(layout, *state, false, *timeout);
     return done == Exit::ok ? run_then(arguments.then) : done;
 }

@@ -1,7 +1,9 @@
 #include "tools/quorate/migration_run.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <future>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -51,6 +53,9 @@ class RealMigration final : MigrationPorts {
   private:
     static constexpr std::size_t commands_kept = 10;
     static constexpr std::size_t records_kept = 1000;  // of each command
+    // Of the new cluster. An election takes seconds, and a member that is replaced a minute.
+    static constexpr Span outage_max = minutes(2);
+    static constexpr Span outage_while_closed_max = seconds(30);  // no client can write meanwhile
     static constexpr Span wait_for_changes = milliseconds(50);
 
     Saved save(MigrationPhase phase) override {
@@ -88,12 +93,12 @@ class RealMigration final : MigrationPorts {
             case MigrationTask::follow:
                 return follow();
             case MigrationTask::compare:
-                return end_of(repeater_->compare(*target_));
+                return end_of(on_target<void>([&] { return repeater_->compare(*target_); }));
             case MigrationTask::close:
                 closed_ = clock::since_boot();
-                return end_of(source_.close());
+                return end_of(on_source<Revision>([&] { return source_.close(); }));
             case MigrationTask::check_fence:
-                return end_of(source_.closed_at());
+                return end_of(on_source<Revision>([&] { return source_.closed_at(); }));
             case MigrationTask::reopen:
                 return end_of(source_.reopen());
             case MigrationTask::empty_target:
@@ -111,6 +116,31 @@ class RealMigration final : MigrationPorts {
     }
     TaskEnded end_of(const Result<Revision>& at) {
         return at ? TaskEnded{TaskOutcome::done, *at} : give_up(at.error());
+    }
+
+    // A database may take longer to restart than a lease lives: that of an API server lasts 15 s.
+    template <class T>
+    Result<T> on_source(const std::function<Result<T>()>& call) {
+        auto result = std::async(std::launch::async, call);
+        while (result.wait_for(std::chrono::milliseconds(500)) != std::future_status::ready)
+            repeater_->renew_leases(*target_);
+        return result.get();
+    }
+
+    // Moves on to the next leader when the member fails.
+    template <class T>
+    Result<T> on_target(const std::function<Result<T>()>& call) {
+        const Span limit = is_switching(state_) ? outage_while_closed_max : outage_max;
+        Result<T> result = call();
+        const Instant failed_at = clock::since_boot();
+        while (!result && result.error().kind == FailureKind::unavailable &&
+               migration_is_interrupted == 0 && clock::since_boot() < failed_at + limit) {
+            std::this_thread::sleep_for(look_period);  // nothing announces a new leader
+            if (const auto leader = leading_member(layout_, cluster_status(layout_)))
+                target_ = leader->client;
+            result = call();
+        }
+        return result;
     }
 
     // Gives the new cluster this content instead of its own.
@@ -166,21 +196,24 @@ class RealMigration final : MigrationPorts {
             warn(why);
             return TaskEnded{TaskOutcome::needs_copy};
         };
-        const auto news = source_.news(wait_for_changes);
+        const auto news =
+            on_source<migration::News>([&] { return source_.news(wait_for_changes); });
         if (!news && news.error().kind == FailureKind::refused)
             return needs_copy(text_of(news.error()));
         if (!news) return give_up(news.error());
+        // Saved first, so that after a kill every later revision is known to be a client's.
+        if (!news->changes.empty()) {
+            state_.revision = news->changes.back().revision;
+            if (auto saved = write_migration(layout_, state_); !saved)
+                return give_up(saved.error());
+        }
         const Instant began = clock::since_boot();
-        const auto repeated = repeater_->repeat(*target_, *news);
+        const auto repeated = on_target<bool>([&] { return repeater_->repeat(*target_, *news); });
         if (!repeated) return give_up(repeated.error());
         if (!*repeated)
             return needs_copy(source_.name() + ": has a change that is too large for one request");
         const Span took = clock::since_boot() - began;
-        state_.revision = repeater_->reached();
-        if (state_.phase == MigrationPhase::following) {
-            repeater_->renew_leases(*target_);
-            static_cast<void>(write_migration(layout_, state_));  // only for `migrate status`
-        }
+        if (state_.phase == MigrationPhase::following) repeater_->renew_leases(*target_);
         return {TaskOutcome::done, state_.revision, took};
     }
 
@@ -202,6 +235,30 @@ Exit run_migration_command(const local::Layout& layout, MigrationState& state, b
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, [](int) { migration_is_interrupted = 1; });
     return RealMigration(layout, state, source, timeout).run_command(aborts);
+}
+
+Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state) {
+    if (state.phase != MigrationPhase::following && state.phase != MigrationPhase::closing)
+        return {};
+    const auto member = leading_member(layout, cluster_status(layout));
+    if (!member || member->client->status(ask_deadline).revision <= state.revision) return {};
+    const auto answer = member->client->changes(Revision{state.revision.value + 1}, seconds(2));
+    const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+    // Leases that expire delete their keys.
+    if (changes != nullptr && !changes->empty() &&
+        std::all_of(changes->begin(), changes->end(), [](const auto& one) { return one.deletes; }))
+        return {};
+    return refused(
+        "a client has written to this cluster since the migration was interrupted, and a new copy "
+        "would replace that; stop the client, then set its writes aside with: quorate migrate "
+        "abort" +
+            in_dir(layout),
+        layout.root());
+}
+
+void erase_unused_revision_key(const local::Layout& layout) {
+    if (const auto member = leading_member(layout, cluster_status(layout)))
+        static_cast<void>(member->client->erase(migration::unused_revision_key, ask_deadline));
 }
 
 Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status) {

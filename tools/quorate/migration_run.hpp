@@ -18,4 +18,11 @@ Exit run_migration_command(const local::Layout& layout, MigrationState& state, b
 // A member that serves. Refused: the cluster holds keys, which a migration would replace.
 Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status);
 
+// Refused: the new cluster of an interrupted migration is in use, for example by an API server that
+// restarted with its new configuration.
+Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state);
+
+// For a migration that was killed right after it was done.
+void erase_unused_revision_key(const local::Layout& layout);
+
 }  // namespace quorate::cli

@@ -35,7 +35,7 @@ struct MigrationState {
     std::string token;
     MigrationPhase phase = MigrationPhase::planned;
     std::uint32_t replicas = 0;  // that the new cluster had before it was paused; 0: not paused yet
-    Revision revision;           // that the new cluster has reached
+    Revision revision;           // the migration has written no later one to the new cluster
     std::vector<MigrationCommand> commands;  // the last ones, oldest first
 };
 
