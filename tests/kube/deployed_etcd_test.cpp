@@ -86,17 +86,40 @@ TEST_F(DeployedEtcd, MovesIntoTheEmbeddedOneByTheValuesAlone) {
     const auto content = [&](etcd::Client& client) {
         return std::get<ContentHash>(client.hash(newest, seconds(30))).hash;
     };
+    const auto migrated = content(*old[0]);
     EXPECT_GE(newest, writer.newest());
     for (const int replica : {0, 1, 2})
-        EXPECT_EQ(content(*release_->client(replica)), content(*old[0])) << replica;
+        EXPECT_EQ(content(*release_->client(replica)), migrated) << replica;
 
     release_->upgrade({stores + "embedded.migrateFromDeployedEtcd=false"});
     release_->await("the end of the deployed etcd", [&] {
         return release_->kubectl({"get", "statefulset", "q-etcd"}).status != 0;
     });
     release_->await_steady(3);
+    for (const int replica : {0, 1, 2})
+        EXPECT_EQ(content(*release_->client(replica)), migrated) << replica;
     for (const char* claim : {"data-q-etcd-0", "data-q-etcd-1", "data-q-etcd-2"})
         release_->must_kubectl({"get", "persistentvolumeclaim", claim});
+}
+
+// The way back of docs/kubernetes.md#from-the-separate-etcd.
+TEST_F(DeployedEtcd, ServesAgainWhenItsMigrationIsRolledBack) {
+    const std::string stores = "controlPlane.backingStore.etcd.";
+    await_all_ready();
+    e2e::Writer writer(clients());
+    EXPECT_TRUE(writer.goes_on());
+    release_->upgrade({stores + "deploy.enabled=false", stores + "embedded.enabled=true",
+                       stores + "embedded.migrateFromDeployedEtcd=true"});
+    release_->await_steady(3);
+
+    must_helm({"rollback", "q", "--namespace", release_->space()});
+    const std::string pki = "/run/config/pki/";
+    release_->must_kubectl({"exec", "q-etcd-0", "--", "etcdctl", "--cacert", pki + "etcd-ca.crt",
+                            "--cert", pki + "etcd-server.crt", "--key", pki + "etcd-server.key",
+                            "alarm", "disarm"});
+    await_all_ready();
+    EXPECT_TRUE(writer.goes_on());
+    EXPECT_EQ(writer.missing(), "");
 }
 
 }  // namespace
