@@ -1,13 +1,17 @@
 // A real API server whose store moves or comes back, and a controller-manager that is not
 // restarted: to it all of this is a restart of the API server.
+//
+// QUORATE_E2E_KEYS=300000 migrates that many ConfigMaps of 1 KiB instead of 1,000.
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <iostream>
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
 #include "tests/e2e/support/control_plane.hpp"
-#include "tests/support/kine.hpp"
+#include "tests/e2e/support/migration.hpp"
+#include "tests/support/environment.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -40,33 +44,156 @@ struct LongControlPlane : testing::Test {
     ControlPlane control_plane{dir.path()};
 };
 
-TEST_F(LongControlPlane, MovesFromKineIntoEtcd) {
-    if (test::Kine::program().empty()) GTEST_SKIP() << "no kine: run tools/kube-versions kine";
-    test::Kine kine(dir.path(), test::kine_in(dir / "state.db"));
-    kine.start();
-    control_plane.start_api_server({"--etcd-servers=" + kine.address()});
-    begin_with_two_pods();
+// Creates, updates and deletes ConfigMaps through the API server, and remembers the answers.
+class ApiLoad {
+  public:
+    explicit ApiLoad(const ControlPlane& control_plane)
+        : control_plane_(control_plane), thread_([this] { write(); }) {}
+    ~ApiLoad() { stop(); }
 
+    bool goes_on() const {
+        const int enough = count_ + 20;
+        return eventually([&] { return count_ >= enough; });
+    }
+    void stop() {
+        stopping_ = true;
+        if (thread_.joinable()) thread_.join();
+    }
+
+    // The rest only after `stop`. The last acknowledgement before an outage, and the next one.
+    std::pair<Instant, Instant> around(Instant outage) const {
+        const auto next = acknowledged_.upper_bound(outage);
+        return {std::prev(next)->second, next->second};
+    }
+    void expect_every_object_as_acknowledged() const {
+        const Json list = Json::parse(control_plane_.kubectl({"get", "--raw", path}).out);
+        std::map<std::string, Json> found;
+        for (const Json& object : list.at("items"))
+            found[object["metadata"]["name"]] = essence(object);
+        for (const auto& [name, object] : expected_)
+            ASSERT_EQ(found[name], object) << name;
+    }
+
+  private:
+    static constexpr const char* path = "/api/v1/namespaces/default/configmaps/";
+
+    // With uid and resourceVersion. The items of a list lack only their kind.
+    static Json essence(const Json& object) { return {object["metadata"], object["data"]}; }
+
+    void write() {
+        for (int number = 0; !stopping_; ++number) {
+            const std::string name = "load-" + std::to_string(number);
+            if (send("POST", name) && send("PUT", name) && number % 2 == 0) send("DELETE", name);
+        }
+    }
+    bool send(const std::string& method, const std::string& name) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));  // the rate of the load
+        http::Request request = control_plane_.request(path + (method == "POST" ? "" : name));
+        request.method = method;
+        if (method != "DELETE")
+            request.body = Json{{"metadata", {{"name", name}}}, {"data", {{"by", method}}}}.dump();
+        expected_.erase(name);  // without an acknowledgement either state is right
+        const Instant sent = clock::since_boot();
+        const auto answer = client_.fetch(request, seconds(30));
+        if (!answer || answer->status / 100 != 2) return false;
+        acknowledged_[sent] = clock::since_boot();
+        expected_[name] = method == "DELETE" ? Json() : essence(Json::parse(answer->body));
+        ++count_;
+        return true;
+    }
+
+    const ControlPlane& control_plane_;
+    http::Client client_;
+    std::map<std::string, Json> expected_;     // null: deleted
+    std::map<Instant, Instant> acknowledged_;  // by the time of the request
+    std::atomic<int> count_ = 0;
+    std::atomic<bool> stopping_ = false;
+    std::thread thread_;
+};
+
+// Straight into kine's table, which is far quicker. An API server reads JSON as well as protobuf.
+void insert_config_maps(const Database& database, std::size_t count) {
+    const auto table = connect_to(database);
+    constexpr std::size_t rows_per_statement = 500;
+    std::string rows;
+    for (std::size_t number = 1; number <= count; ++number) {
+        const std::string name = "filler-" + std::to_string(number);
+        const Json object = {{"apiVersion", "v1"},
+                             {"kind", "ConfigMap"},
+                             {"metadata", {{"name", name}, {"namespace", "kube-public"}}},
+                             {"data", {{"text", std::string(900, 'x')}}}};
+        rows += ", ('/registry/configmaps/kube-public/" + name + "', 1, 0, 0, 0, 0, '" +
+                object.dump() + "')";
+        if (number % rows_per_statement != 0 && number != count) continue;
+        const auto inserted = table->run(
+            "INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, "
+            "value) VALUES" +
+            std::exchange(rows, "").substr(1));
+        ASSERT_TRUE(inserted) << inserted.error().what;
+    }
+    // Without statistics PostgreSQL plans kine's queries for an empty table.
+    ASSERT_TRUE(database.kind() != DatabaseKind::postgres || table->run("ANALYZE kine"));
+}
+
+struct ControlPlaneOnKine : LongControlPlane, testing::WithParamInterface<DatabaseKind> {
+    // Returns a moment at which no API server ran.
+    Instant restart_api_server(const Cluster& cluster) {
+        control_plane.kill_api_server();
+        const Instant outage = clock::since_boot();
+        control_plane.start_api_server(cluster);
+        return outage;
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Long, ControlPlaneOnKine,
+                         testing::Values(DatabaseKind::sqlite, DatabaseKind::postgres,
+                                         DatabaseKind::mariadb),
+                         [](const auto& kind) { return name_of(kind.param); });
+
+TEST_P(ControlPlaneOnKine, MovesIntoEtcdUnderLoad) {
+    if (Kine::program().empty()) GTEST_SKIP() << "no kine: run tools/kube-versions kine";
+    const auto database = make_database(GetParam());
+    if (!database) GTEST_SKIP() << "no such database here: run tools/setup --test";
+    const std::string asked = variable("QUORATE_E2E_KEYS");
+    const std::size_t fillers = asked.empty() ? 1'000 : std::stoul(asked);
+    Kine kine(dir.path(), database->endpoint());
+    kine.start();  // creates the table
+    kine.process().kill();
+    insert_config_maps(*database, fillers);
+    // kine stores the key of the API server's compactor in a form of its own. That key changes
+    // during the migration, but no history is dropped.
+    kine.start({"--compact-min-retain=100000000"});
+    control_plane.start_api_server(
+        {"--etcd-servers=" + kine.address(), "--etcd-compaction-interval=2s"});
+    begin_with_two_pods();
     Cluster cluster({.replicas = 1, .policy = "parallel", .set = {}});
-    std::atomic<bool> done = false;
-    std::thread load([&] {
-        for (int i = 0; !done; ++i)
-            control_plane.kubectl({"create", "configmap", "load-" + std::to_string(i)});
-    });
-    const Ran planned = cluster.command(
-        {"migrate", "plan", "sqlite:" + (dir / "state.db").string(), "--output", "json"});
-    EXPECT_EQ(planned.status, 0) << planned.err;
-    const Json plan = Json::parse(planned.out, nullptr, false);
-    const Ran moved = cluster.command({"migrate", "apply", "--token", plan.value("token", "")});
-    done = true;
-    load.join();
-    ASSERT_EQ(moved.status, 0) << moved.err;
-    EXPECT_EQ(
-        test::keys_of(
-            {"sh", "-c", ". " + cluster.layout().client_env().string() + "; etcdctl \"$@\"", "sh"}),
-        kine.keys());
-    control_plane.start_api_server(cluster);
+    ApiLoad load(control_plane);
+    ASSERT_TRUE(load.goes_on());
+
+    const Ran moved =
+        cluster.command({"migrate", "apply", "--token", plan_migration(cluster, *database)});
+    const Instant applied = clock::since_boot();
+    ASSERT_EQ(moved.status, 0) << moved.out << moved.err;
+    const Instant switched = restart_api_server(cluster);
+    ASSERT_TRUE(load.goes_on());
     expect_that_controllers_work();
+    const Instant restarted = restart_api_server(cluster);  // for comparison
+    ASSERT_TRUE(load.goes_on());
+    load.stop();
+
+    load.expect_every_object_as_acknowledged();
+    control_plane.kill_api_server();
+    const Keys source = kine.keys();
+    EXPECT_GT(source.size(), fillers);
+    EXPECT_EQ(differences(source, keys_in(cluster, migration_status(cluster)["revision"])), "");
+
+    const auto [last_to_kine, first_to_etcd] = load.around(switched);
+    const auto [before_restart, after_restart] = load.around(restarted);
+    std::cout << name_of(GetParam()) << ", " << source.size() << " keys: writes stopped for "
+              << (first_to_etcd - last_to_kine).us / 1000 << " ms, of which "
+              << (applied - last_to_kine).us / 1000
+              << " ms beyond the API server's restart; a restart alone stopped them for "
+              << (after_restart - before_restart).us / 1000 << " ms" << std::endl;
 }
 
 TEST_F(LongControlPlane, GoesOnAfterAllVolumesWereLost) {

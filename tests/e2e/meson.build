@@ -7,6 +7,7 @@ e2e_support = static_library('e2e_support',
   'support/lifecycle.cpp',
   'support/ports.cpp',
   'support/writer.cpp',
+  'support/migration.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_etcd, adapters_local, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_databases, test_kine, test_process, xv_lib],
   dependencies: [gtest, json, threads])
@@ -33,6 +34,7 @@ e2e_tests = executable('e2e',
   'upgrade_test.cpp',
   '../contract/disk/files.cpp',
   'migration_sources_test.cpp',
+  'migration_faults_test.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
@@ -56,12 +58,14 @@ foreach release, short : {'3.4': 0, '3.5': 1, '3.6': 2, '3.7': 3, '3.5.23': -1, 
 endforeach
 
 # What takes long, and is proven in other ways as well.
-test('e2e-long', e2e_tests,
-  suite: ['e2e', 'long'],
-  args: '--gtest_filter=Long*',
-  env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
-  depends: quorate,
-  timeout: 1500)
+foreach name, cases : {'long': 'Long*:-Long/Migration*', 'migration-faults': 'Long/Migration*'}
+  test('e2e-' + name, e2e_tests,
+    suite: ['e2e', 'long'],
+    args: '--gtest_filter=' + cases,
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 2400)
+endforeach
 
 # These go from one release to the next, so they need several.
 test('e2e-upgrade', e2e_tests,

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "adapters/sql/connection.hpp"
-#include "tests/e2e/support/cluster.hpp"
+#include "tests/e2e/support/migration.hpp"
 #include "tests/support/databases.hpp"
 #include "tests/support/kine.hpp"
 
@@ -42,11 +42,6 @@ class ApiServer {
     std::atomic<bool> stopping_ = false;
     std::thread thread_;
 };
-
-test::Keys keys_in(const Cluster& cluster) {
-    return test::keys_of(
-        {"sh", "-c", ". " + cluster.layout().client_env().string() + "; etcdctl \"$@\"", "sh"});
-}
 
 // As at the end of a migration.
 void must_close(const std::filesystem::path& database) {

@@ -18,9 +18,11 @@ std::ostream& operator<<(std::ostream& out, const KeyState& key) {
 }
 
 Keys keys_of(std::vector<std::string> etcdctl) {
-    for (const char* word : {"get", "/", "--prefix", "--write-out", "json"})
+    for (const char* word : {"get", "/", "--prefix", "--write-out=json", "--command-timeout=3m"})
         etcdctl.emplace_back(word);
-    const Json answer = Json::parse(run(etcdctl).out, nullptr, false);
+    const Ran listed = run(etcdctl);
+    if (listed.status != 0) throw std::runtime_error("cannot list the keys: " + listed.err);
+    const Json answer = Json::parse(listed.out);
     Keys all;
     for (const Json& kv : answer.value("kvs", Json::array()))
         all[*from_base64(kv["key"].get<std::string>())] = {
@@ -37,10 +39,11 @@ fs::path Kine::program() {
 Kine::Kine(fs::path dir, std::string endpoint)
     : dir_(std::move(dir)), endpoint_(std::move(endpoint)) {}
 
-void Kine::start() {
-    process_.start({program(), "--endpoint", endpoint_, "--listen-address", address_,
-                    "--metrics-bind-address", "0"},
-                   dir_ / "kine.log");
+void Kine::start(const std::vector<std::string>& arguments) {
+    std::vector<std::string> command{program(), "--endpoint=" + endpoint_,
+                                     "--listen-address=" + address_, "--metrics-bind-address=0"};
+    command.insert(command.end(), arguments.begin(), arguments.end());
+    process_.start(command, dir_ / "kine.log");
     if (!eventually([&] { return etcdctl({"get", "x"}).status == 0; }))
         throw std::runtime_error("kine does not answer; see " + (dir_ / "kine.log").string());
 }
@@ -58,6 +61,7 @@ Ran Kine::etcdctl(std::vector<std::string> words) const {
 bool Kine::write(const std::string& key, const std::string& what) {
     const Json found =
         Json::parse(etcdctl({"get", key, "--write-out", "json"}).out, nullptr, false);
+    if (!found.is_object()) return false;
     const Json kvs = found.value("kvs", Json::array());
     const std::int64_t before = kvs.empty() ? 0 : kvs[0]["mod_revision"].get<std::int64_t>();
     const fs::path file =

@@ -35,7 +35,7 @@ class Kine {
     // `dir`: for its log and the transactions. `endpoint`: as kine expects it, with a database.
     Kine(std::filesystem::path dir, std::string endpoint);
 
-    void start();  // returns when it answers
+    void start(const std::vector<std::string>& arguments = {});  // returns when it answers
     Process& process() { return process_; }
     const std::string& address() const { return address_; }
 

@@ -1,7 +1,5 @@
 // Disks that are full while a backup is written or a snapshot restored. The message names the disk,
 // nothing half is left, and with room again everything goes on.
-#include <fcntl.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <optional>
@@ -9,6 +7,7 @@
 
 #include "adapters/host/private_etcd.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
+#include "tests/support/ballast.hpp"
 #include "tests/support/mount.hpp"
 
 namespace quorate::e2e {
@@ -18,26 +17,6 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t page = 4096;
 constexpr std::uint64_t mib = 1 << 20;
-
-// Fills a disk until `left` bytes are free, as long as it exists.
-class Ballast {
-  public:
-    Ballast(const fs::path& disk, std::uint64_t left) : file_(disk / "ballast") {
-        const std::uint64_t free = fs::space(disk).available;
-        const int file = ::open(file_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-        const auto size = static_cast<off_t>(free - std::min(free, left));
-        if (size > 0) {
-            EXPECT_EQ(::posix_fallocate(file, 0, size), 0);
-        }
-        ::close(file);
-    }
-    ~Ballast() { fs::remove(file_); }
-    Ballast(const Ballast&) = delete;
-    Ballast& operator=(const Ballast&) = delete;
-
-  private:
-    fs::path file_;
-};
 
 struct FullDisk : Lifecycle {
     void SetUp() override {

@@ -52,8 +52,13 @@ void ControlPlane::start_api_server(const std::vector<std::string>& store) {
                                      "--service-account-signing-key-file=" + key};
     command.insert(command.end(), store.begin(), store.end());
     server_.start(command, dir_ / "apiserver.log");
-    if (!eventually([&] { return kubectl({"get", "--raw", "/readyz"}).status == 0; }))
-        throw std::runtime_error("the API server does not get ready");
+    const auto is_ready = [&] {
+        const auto answer = http::fetch(request("/readyz"), seconds(30));
+        return answer && answer->status == 200;
+    };
+    if (!eventually(is_ready))
+        throw std::runtime_error("the API server does not get ready: " +
+                                 text_of(dir_ / "apiserver.log", 3'000));
 }
 
 void ControlPlane::start_api_server(const Cluster& cluster) {
@@ -71,6 +76,12 @@ void ControlPlane::start_controllers() {
                         "--kubeconfig=" + (dir_ / "kubeconfig").string(),
                         "--controllers=deployment,replicaset,serviceaccount"},
                        dir_ / "controllers.log");
+}
+
+http::Request ControlPlane::request(const std::string& path) const {
+    return {.url = "https://127.0.0.1:" + std::to_string(port_) + path,
+            .headers = {"Authorization: Bearer secret", "Content-Type: application/json"},
+            .ca = dir_ / "serving" / "apiserver.crt"};
 }
 
 Ran ControlPlane::kubectl(std::vector<std::string> words) const {

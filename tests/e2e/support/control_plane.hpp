@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/http/client.hpp"
 #include "tests/e2e/support/cluster.hpp"
 #include "tests/support/free_port.hpp"
 #include "tests/support/process.hpp"
@@ -21,9 +22,11 @@ class ControlPlane {
     // Starts the API server anew and returns when it is ready. `store`: its arguments.
     void start_api_server(const std::vector<std::string>& store);
     void start_api_server(const Cluster& cluster);
+    void kill_api_server() { server_.kill(); }
     void start_controllers();
     Process& controllers() { return controllers_; }
 
+    http::Request request(const std::string& path) const;  // a GET by the administrator
     Ran kubectl(std::vector<std::string> words) const;
     // The test fails when it does not come to that number.
     void await_pods(std::size_t count) const;

@@ -1,0 +1,241 @@
+// Faults at each moment of `quorate migrate apply`, while clients write to kine. No key is lost or
+// revived, and the control plane is never switched to a cluster that lacks something.
+#include <csignal>
+#include <random>
+#include <sstream>
+
+#include "tests/e2e/support/migration.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+// kine has no leases: the id is the time to live.
+void put_with_lease(Kine& kine, const std::string& key, int time_to_live) {
+    std::ostringstream put;
+    put << "put --lease=" << std::hex << time_to_live << " " << key << " x";
+    ASSERT_TRUE(kine.write(key, put.str()));
+}
+
+struct MigrationFault : MigrationUnderLoad,
+                        testing::WithParamInterface<std::tuple<DatabaseKind, Moment>> {
+    static std::string name(const testing::TestParamInfo<ParamType>& info) {
+        return name_of(std::get<DatabaseKind>(info.param)) + "_" +
+               name_of(std::get<Moment>(info.param));
+    }
+    DatabaseKind source_kind() const override { return std::get<DatabaseKind>(GetParam()); }
+    static Moment moment() { return std::get<Moment>(GetParam()); }
+
+    void run_to_the_moment(int replicas = 1) {
+        plan({.replicas = replicas, .policy = "parallel", .set = {}});
+        start_apply();
+        hold_at(moment());
+    }
+    void expect_that_apply_completes() {
+        ASSERT_EQ(await_apply(), 0);
+        expect_migrated();
+    }
+    void expect_that_another_apply_completes() {
+        start_apply();
+        expect_that_apply_completes();
+    }
+};
+
+const auto from_sqlite = testing::Values(DatabaseKind::sqlite);
+const auto from_servers = testing::Values(DatabaseKind::postgres, DatabaseKind::mariadb);
+const auto from_all =
+    testing::Values(DatabaseKind::sqlite, DatabaseKind::postgres, DatabaseKind::mariadb);
+const auto while_open = testing::Values(Moment::following, Moment::closing);
+const auto after_the_copy = testing::Values(Moment::following, Moment::closing, Moment::closed);
+const auto at_any_moment = testing::Values(Moment::copying, Moment::following, Moment::closing,
+                                           Moment::closed, Moment::done);
+
+// --- apply is killed ---------------------------------------------------------------------------
+
+struct MigrationKilled : MigrationFault {};
+INSTANTIATE_TEST_SUITE_P(Long, MigrationKilled, testing::Combine(from_sqlite, at_any_moment),
+                         MigrationFault::name);
+
+TEST_P(MigrationKilled, IsResumedByTheSameCommand) {
+    run_to_the_moment();
+    apply.kill();
+    EXPECT_TRUE(moment() >= Moment::closed || load->goes_on());
+    expect_that_another_apply_completes();
+}
+
+TEST_P(MigrationKilled, WithItsClusterIsResumedAfterARestart) {
+    run_to_the_moment();
+    apply.kill();
+    cluster->kill_everything();
+    cluster->start();
+    expect_that_another_apply_completes();
+}
+
+using LongMigrationKilled = MigrationUnderLoad;
+
+// Each kill hits the run that resumes after the last one.
+TEST_F(LongMigrationKilled, AgainAndAgainStillCompletes) {
+    plan({.replicas = 3, .policy = "parallel", .set = {}});
+    std::mt19937 random{std::random_device{}()};
+    for (unsigned kill = 1; kill <= 30 && migration_status(*cluster)["phase"] != "done"; ++kill) {
+        start_apply();
+        apply.resume();
+        // Any moment, also one that no event announces.
+        std::this_thread::sleep_for(std::chrono::milliseconds(random() % (kill * 150)));
+        const int status = apply.stop(SIGKILL);
+        ASSERT_TRUE(status == 0 || status == 128 + SIGKILL) << "run " << kill << ": " << status;
+    }
+    ASSERT_EQ(apply_again(), 0);
+    expect_migrated();
+}
+
+TEST_F(LongMigrationKilled, AtItsEndLeavesNoKeyOfItsOwn) {
+    plan();
+    start_apply();
+    hold_at(Moment::following);
+    ASSERT_TRUE(connect_to(*database)->run("UPDATE sqlite_sequence SET seq = seq + 1"));
+    hold_at(Moment::done);
+    apply.kill();
+    ASSERT_EQ(apply_again(), 0);
+    expect_migrated();
+}
+
+// An API server that is configured for the new cluster may restart by itself when kine refuses its
+// writes. From then on the new cluster has the only copy of what it writes.
+TEST_F(LongMigrationKilled, KeepsWhatClientsWroteToTheNewClusterSince) {
+    plan();
+    start_apply();
+    hold_at(Moment::closed);
+    apply.kill();
+    const Revision last{migration_status(*cluster)["revision"].get<std::int64_t>()};
+    const auto client = cluster->serving_client();
+    while (std::get<Revision>(client->put("/registry/early", "x", seconds(30))) <= last) {
+    }
+    EXPECT_EQ(apply_again(), 5);
+    EXPECT_TRUE(keys_in(*cluster).contains("/registry/early"));
+}
+
+// --- The source --------------------------------------------------------------------------------
+
+using MigrationDone = MigrationUnderLoad;
+
+TEST_F(MigrationDone, DoesNotSwitchAgainAfterItsSourceWasReopened) {
+    plan();
+    ASSERT_EQ(apply_again(), 0);
+    ASSERT_EQ(run({quorate_binary(), "migrate", "abort", database->address()}).status, 0);
+    EXPECT_EQ(apply_again(), 5);
+}
+
+struct MigrationConnection : MigrationFault {};
+INSTANTIATE_TEST_SUITE_P(Long, MigrationConnection, testing::Combine(from_servers, after_the_copy),
+                         MigrationFault::name);
+
+TEST_P(MigrationConnection, IsMadeAgainWhenTheDatabaseRestarts) {
+    run_to_the_moment();
+    database->stop();
+    apply.resume();
+    database->start();
+    expect_that_apply_completes();
+}
+
+struct LongMigrationLease : MigrationUnderLoad {
+    static constexpr int time_to_live = 15;  // as that of an API server
+    const std::string key = "/registry/masterleases/a";
+
+    DatabaseKind source_kind() const override { return DatabaseKind::postgres; }
+    void copy_with_a_lease() {
+        plan();
+        put_with_lease(*kine, key, time_to_live);
+        start_apply();
+        hold_at(Moment::following);
+    }
+};
+
+TEST_F(LongMigrationLease, OutlastsAnOutageOfTheDatabase) {
+    copy_with_a_lease();
+    database->stop();
+    apply.resume();
+    const auto client = cluster->serving_client();
+    const std::int64_t timer = 1;  // a lease without keys makes no revision
+    ASSERT_TRUE(
+        std::holds_alternative<Done>(client->grant(timer, seconds(time_to_live), seconds(30))));
+    cluster->await("the end of a lease that is not renewed", [&] {
+        return std::get<Span>(client->lease_granted(timer, seconds(30))) == Span{};
+    });
+    apply.suspend();
+    database->start();
+    kine->write(key, "del " + key);  // unless kine has; it must not expire during the comparison
+    ASSERT_EQ(await_apply(), 0);
+    expect_migrated();
+}
+
+TEST_F(LongMigrationLease, ThatExpiresAfterAKillIsNotTakenForAClient) {
+    copy_with_a_lease();
+    apply.kill();
+    cluster->await("the end of the lease", [&] { return !keys_in(*cluster).contains(key); });
+    ASSERT_EQ(apply_again(), 0);
+    expect_migrated();
+}
+
+struct MigrationSource : MigrationFault {};
+INSTANTIATE_TEST_SUITE_P(Long, MigrationSource, testing::Combine(from_all, while_open),
+                         MigrationFault::name);
+
+TEST_P(MigrationSource, ThatCompactsADeletionAwayRevivesNoKey) {
+    const std::string key = "/registry/secrets/revoked";
+    ASSERT_TRUE(kine->write(key, "put " + key + " x"));
+    run_to_the_moment();
+    ASSERT_TRUE(keys_in(*cluster).contains(key));
+    ASSERT_TRUE(kine->write(key, "del " + key));
+    const auto table = connect_to(*database);
+    cluster->await("a compaction that leaves no row of the key", [&] {
+        kine->etcdctl({"compact", std::to_string(*table->number("SELECT max(id) - 1 FROM kine"))});
+        return table->number("SELECT count(*) FROM kine WHERE name = '" + key + "'").value() == 0;
+    });
+    expect_that_apply_completes();
+    EXPECT_FALSE(keys_in(*cluster).contains(key));
+}
+
+TEST_P(MigrationSource, WithASecondKineLosesNoWriteOfEither) {
+    run_to_the_moment();
+    Kine second(dir.path(), database->endpoint());
+    second.start();
+    KineLoad second_load(second, "/registry/services/");
+    EXPECT_TRUE(second_load.goes_on());
+    expect_that_apply_completes();
+    EXPECT_FALSE(second.write("/registry/late", "put /registry/late x"));
+    second_load.stop();
+    EXPECT_EQ(second_load.lost_or_revived(keys_in(*cluster)), "");
+}
+
+// --- The new cluster ---------------------------------------------------------------------------
+
+struct MigrationCluster : MigrationFault {
+    void expect_no_switch_until_aborted() {
+        EXPECT_NE(await_apply(), 0);
+        expect_source_serves();
+        const Ran aborted = cluster->command({"migrate", "abort"});
+        ASSERT_EQ(aborted.status, 0) << aborted.err;
+        expect_that_another_apply_completes();
+    }
+};
+INSTANTIATE_TEST_SUITE_P(Long, MigrationCluster, testing::Combine(from_sqlite, after_the_copy),
+                         MigrationFault::name);
+
+TEST_P(MigrationCluster, InWhichAClientDeletesAKeyIsNotSwitchedTo) {
+    const std::string key = "/registry/secrets/needed";
+    ASSERT_TRUE(kine->write(key, "put " + key + " x"));
+    run_to_the_moment();
+    ASSERT_TRUE(
+        std::holds_alternative<Revision>(cluster->serving_client()->erase(key, seconds(30))));
+    expect_no_switch_until_aborted();
+}
+
+TEST_P(MigrationCluster, MayLoseItsLeader) {
+    run_to_the_moment(3);
+    if (moment() != Moment::closed) put_with_lease(*kine, "/registry/events/a", 3600);
+    cluster->while_dead({cluster->leader()}, [&] { EXPECT_EQ(await_apply(), 0); });
+    expect_migrated();
+}
+
+}  // namespace
+}  // namespace quorate::e2e

@@ -1,0 +1,246 @@
+#include "tests/e2e/support/migration.hpp"
+
+#include <fcntl.h>
+#include <sys/inotify.h>
+#include <sys/wait.h>
+
+#include <csignal>
+#include <stdexcept>
+#include <system_error>
+
+#include "adapters/migration/source.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+// While this exists, the kernel suspends a process as soon as a file in `dir` is replaced. Polling
+// would miss a phase that lasts a millisecond.
+class Breakpoint {
+  public:
+    Breakpoint(pid_t pid, const std::filesystem::path& dir) : events_(::inotify_init1(IN_CLOEXEC)) {
+        if (::fcntl(events_, F_SETFL, O_ASYNC) != 0 || ::fcntl(events_, F_SETOWN, pid) != 0 ||
+            ::fcntl(events_, F_SETSIG, SIGSTOP) != 0 ||
+            ::inotify_add_watch(events_, dir.c_str(), IN_MOVED_TO) < 0)
+            throw std::system_error(errno, std::generic_category(), dir);
+    }
+    ~Breakpoint() {
+        ::fcntl(events_, F_SETOWN, 0);  // a child of another thread may still have the descriptor
+        ::close(events_);
+    }
+    Breakpoint(const Breakpoint&) = delete;
+    Breakpoint& operator=(const Breakpoint&) = delete;
+
+  private:
+    int events_;
+};
+
+// False: it has ended instead.
+bool await_suspension(const Process& process) {
+    siginfo_t info{};
+    ::waitid(P_PID, static_cast<id_t>(process.pid()), &info, WSTOPPED | WEXITED | WNOWAIT);
+    return info.si_code == CLD_STOPPED;
+}
+
+Keys keys_of_member(const Cluster& cluster, int ordinal, std::int64_t at) {
+    const std::filesystem::path pki = cluster.layout().pki();
+    return keys_of({"env", "ETCDCTL_API=3", "etcdctl", "--endpoints",
+                    "https://127.0.0.1:" + std::to_string(cluster.client_port(ordinal)), "--cacert",
+                    pki / "ca.crt", "--cert", pki / "client.crt", "--key", pki / "client.key",
+                    "--rev=" + std::to_string(at)});
+}
+
+}  // namespace
+
+Keys keys_in(const Cluster& cluster, std::int64_t at) { return keys_of_member(cluster, 0, at); }
+
+std::string differences(const Keys& source, const Keys& target) {
+    constexpr std::size_t text_max = 2'000;
+    std::string text;
+    for (const auto& [key, state] : source) {
+        const auto found = target.find(key);
+        if (found == target.end())
+            text += "only in the source: " + key + "\n";
+        else if (found->second != state)
+            text += "differs: " + key + "\n";
+    }
+    for (const auto& [key, state] : target)
+        if (!source.contains(key)) text += "only in the target: " + key + "\n";
+    return text.substr(0, text_max);
+}
+
+std::unique_ptr<sql::Connection> connect_to(const Database& database) {
+    const std::string address = database.address();
+    auto opened = database.kind() == DatabaseKind::sqlite
+                      ? sql::open_sqlite(address.substr(address.find(':') + 1), sql::Access::write)
+                  : database.kind() == DatabaseKind::postgres
+                      ? sql::open_postgres(address, database.password())
+                      : sql::open_mariadb(address, database.password());
+    if (!opened) throw std::runtime_error(address + ": " + opened.error().what);
+    return std::move(*opened);
+}
+
+std::string plan_migration(const Cluster& cluster, const Database& from) {
+    const Ran planned = cluster.command({"migrate", "plan", from.address(), "--password-file",
+                                         from.password_file(), "--output", "json"});
+    if (planned.status != 0) throw std::runtime_error("plan failed: " + planned.err);
+    return nlohmann::json::parse(planned.out)["token"];
+}
+
+nlohmann::json migration_status(const Cluster& cluster) {
+    return nlohmann::json::parse(cluster.command({"migrate", "status", "--output", "json"}).out);
+}
+
+// --- KineLoad ----------------------------------------------------------------------------------
+
+KineLoad::KineLoad(Kine& kine, std::string prefix)
+    : prefix_(std::move(prefix)), thread_([this, &kine] { write(kine); }) {}
+
+void KineLoad::write(Kine& kine) {
+    constexpr int keys_per_deletion = 8;  // a deletion costs two runs of etcdctl
+    const auto client = etcd::Client::create({kine.address(), ""}, std::nullopt).value();
+    // After a write without acknowledgement, either state of the key is right.
+    const auto note = [&](const std::string& key, std::optional<std::string> value, bool is_done) {
+        if (is_done)
+            expected_[key] = std::move(value);
+        else
+            expected_.erase(key);
+        return is_done;
+    };
+    const auto put = [&](const std::string& key, const std::string& value) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(25));  // the rate of the load
+        // kine acknowledges a plain put also when the database refused the update, so read it back.
+        static_cast<void>(client->put(key, value, seconds(30)));
+        const auto answer = client->get(key, seconds(30));
+        const auto* found = std::get_if<std::optional<std::string>>(&answer);
+        return note(key, value, found != nullptr && *found == value);
+    };
+    for (int number = 0; !stopping_; ++number) {
+        const std::string key = prefix_ + std::to_string(number);
+        if (!put(key, "created") || !put(key, "updated")) continue;
+        // An old key, so that it is likely to be in the copy.
+        const std::string old = prefix_ + std::to_string(number / keys_per_deletion);
+        if (number % keys_per_deletion == 0 && expected_.contains(old))
+            deletions_ += note(old, std::nullopt, kine.write(old, "del " + old)) ? 1 : 0;
+    }
+}
+
+bool KineLoad::goes_on() const {
+    const int enough = deletions_ + 2;  // the first may be under way already
+    return eventually([&] { return deletions_ >= enough; });
+}
+
+void KineLoad::stop() {
+    stopping_ = true;
+    if (thread_.joinable()) thread_.join();
+}
+
+std::string KineLoad::lost_or_revived(const Keys& keys) const {
+    std::string text;
+    for (const auto& [key, value] : expected_) {
+        const auto found = keys.find(key);
+        if (found == keys.end() ? value.has_value() : value != found->second.value)
+            text += (value ? "lost: " : "revived: ") + key + "\n";
+    }
+    return text;
+}
+
+// --- MigrationUnderLoad ------------------------------------------------------------------------
+
+std::string name_of(Moment moment) {
+    constexpr const char* names[] = {"copying", "following", "closing", "closed", "done"};
+    return names[static_cast<int>(moment)];
+}
+
+void MigrationUnderLoad::SetUp() {
+    if (Kine::program().empty()) GTEST_SKIP() << "no kine: run tools/kube-versions kine";
+    if (etcd_release() == nullptr) GTEST_SKIP() << "no such etcd: run tools/etcd-versions";
+    database = make_database(source_kind());
+    if (!database) GTEST_SKIP() << "no such database here: run tools/setup --test";
+    kine.emplace(dir.path(), database->endpoint());
+    kine->start({"--compact-min-retain=0"});
+}
+
+void MigrationUnderLoad::TearDown() {
+    if (HasFailure() && cluster)
+        ADD_FAILURE() << "--- apply\n" << text_of(dir / "apply.log") << cluster->picture();
+}
+
+void MigrationUnderLoad::plan(Cluster::Options options) {
+    replicas_ = options.replicas;
+    cluster.emplace(std::move(options));
+    load.emplace(*kine, "/registry/pods/");
+    token_ = plan_migration(*cluster, *database);
+    EXPECT_TRUE(load->goes_on());
+}
+
+void MigrationUnderLoad::start_apply() {
+    apply.start({"sh", "-c", "kill -STOP $$; exec \"$@\"", "sh", quorate_binary(), "migrate",
+                 "apply", "--token", token_, "--then", "touch " + switched().string(), "--dir",
+                 cluster->layout().root()},
+                dir / "apply.log");
+    await_suspension(apply);
+}
+
+void MigrationUnderLoad::hold_at_phase(const std::string& phase) {
+    do {
+        const Breakpoint breakpoint(apply.pid(), cluster->layout().cluster());
+        apply.resume();
+        if (!await_suspension(apply)) throw std::runtime_error("apply ended before " + phase);
+    } while (migration_status(*cluster)["phase"] != phase);
+}
+
+void MigrationUnderLoad::hold_at(Moment moment) {
+    if (moment != Moment::closed) return hold_at_phase(name_of(moment));
+    hold_at_phase("closing");
+    // The last comparison cannot end while the members are suspended.
+    const auto signal_members = [&](int signal) {
+        for (int ordinal = 0; ordinal < replicas_; ++ordinal)
+            if (const pid_t pid = cluster->etcd_pid(ordinal); pid != 0) ::kill(pid, signal);
+    };
+    EXPECT_TRUE(load->goes_on());
+    signal_members(SIGSTOP);
+    apply.resume();
+    cluster->await("a closed source", [&] { return source_is_closed(); });
+    apply.suspend();
+    signal_members(SIGCONT);
+}
+
+int MigrationUnderLoad::await_apply() {
+    apply.resume();
+    return apply.await_exit();
+}
+
+int MigrationUnderLoad::apply_again() {
+    start_apply();
+    return await_apply();
+}
+
+bool MigrationUnderLoad::source_is_closed() const {
+    const auto connection = connect_to(*database);
+    return connection->number(connection->dialect().is_closed).value() != 0;
+}
+
+void MigrationUnderLoad::expect_source_serves() {
+    EXPECT_FALSE(std::filesystem::exists(switched()));
+    EXPECT_NE(migration_status(*cluster)["phase"], "done");
+    ASSERT_FALSE(source_is_closed());
+    EXPECT_TRUE(load->goes_on());
+}
+
+void MigrationUnderLoad::expect_migrated() {
+    EXPECT_TRUE(std::filesystem::exists(switched()));
+    EXPECT_EQ(migration_status(*cluster)["phase"], "done");
+    EXPECT_FALSE(kine->write("/registry/late", "put /registry/late x"));
+    load->stop();
+    cluster->await_steady(replicas_);
+    const Keys source = kine->keys();
+    for (int ordinal = 0; ordinal < replicas_; ++ordinal) {
+        const Keys target = keys_of_member(*cluster, ordinal, 0);
+        EXPECT_EQ(differences(source, target), "") << "member " << ordinal;
+        EXPECT_EQ(load->lost_or_revived(target), "") << "member " << ordinal;
+    }
+    const auto filler = cluster->serving_client()->get(migration::unused_revision_key, seconds(30));
+    EXPECT_FALSE(std::get<std::optional<std::string>>(filler)) << "a key of Quorate's is left";
+}
+
+}  // namespace quorate::e2e
