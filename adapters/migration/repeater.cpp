@@ -162,12 +162,19 @@ Result<void> Repeater::compare(etcd::Client& target) const {
     if (said->revision < reached_)
         return refused("lacks the changes after revision " + std::to_string(said->revision.value),
                        new_etcd);
-    const auto own = log_.hash(reached_, said->compact_revision);
-    if (own && *own != said->hash)
-        return refused(
-            "has other content than the source at revision " + std::to_string(reached_.value),
-            new_etcd);
-    return {};
+    const auto is_equal = [&](const ContentHash& theirs) {
+        return log_.hash(reached_, theirs.compact_revision).value_or(theirs.hash) == theirs.hash;
+    };
+    if (is_equal(*said)) return {};
+    // An agent wakes a silent learner with a compaction at revision 0. From then on etcd answers
+    // "now" with the hash of that compaction [etcd v3.6.16 server/storage/mvcc/hash.go HashByRev].
+    const auto by_number = target.hash(reached_, hash_deadline);
+    said = std::get_if<ContentHash>(&by_number);
+    if (said == nullptr) return failure_of(by_number);
+    if (is_equal(*said)) return {};
+    return refused(
+        "has other content than the source at revision " + std::to_string(reached_.value),
+        new_etcd);
 }
 
 }  // namespace quorate::migration

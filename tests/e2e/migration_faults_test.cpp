@@ -134,7 +134,13 @@ TEST_P(MigrationConnection, IsMadeAgainWhenTheDatabaseRestarts) {
     database->stop();
     apply.resume();
     database->start();
-    expect_that_apply_completes();
+    // After a crash PostgreSQL skips ids, which looks like a write to the closed table.
+    if (await_apply() != 0) {
+        ASSERT_EQ(GetParam(), std::tuple(DatabaseKind::postgres, Moment::closed));
+        expect_source_serves();
+        ASSERT_EQ(apply_again(), 0);
+    }
+    expect_migrated();
 }
 
 struct LongMigrationLease : MigrationUnderLoad {
@@ -208,6 +214,18 @@ TEST_P(MigrationSource, WithASecondKineLosesNoWriteOfEither) {
 }
 
 // --- The new cluster ---------------------------------------------------------------------------
+
+using MigrationComparison = MigrationUnderLoad;
+
+// An agent does this to wake a learner that joined by a snapshot.
+TEST_F(MigrationComparison, IsNotMisledByACompactionAtRevisionZero) {
+    plan();
+    start_apply();
+    hold_at(Moment::following);
+    static_cast<void>(cluster->serving_client()->compact(Revision{}, seconds(30)));
+    ASSERT_EQ(await_apply(), 0);
+    expect_migrated();
+}
 
 struct MigrationCluster : MigrationFault {
     void expect_no_switch_until_aborted() {
