@@ -348,6 +348,7 @@ TEST_F(Kubectl, PauseStopsAllReplicasAndResumeStartsAsMany) {
     EXPECT_TRUE(has(must_quorate({"status", "q"}), "q is paused"));
     EXPECT_EQ(cluster().record().replicas.size(), 3U) << "no member was removed";
     must_quorate({"resume", "q"});
+    must_quorate({"wait", "q", "--for", "steady", "--replicas", "3", "--timeout", "170s"});
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_ids(3), ids);
     expect_epoch_one();

@@ -10,6 +10,7 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -40,21 +41,30 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
 }
 
 Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout) {
+    Target target(layout);
+    return await(target, awaited, timeout);
+}
+
+Exit await(Target& target, const Awaited& awaited, Span timeout) {
     using Clock = std::chrono::steady_clock;
     const auto began = Clock::now();
     const auto deadline = began + std::chrono::microseconds(timeout.us);
+    const auto& home = target.home();
     for (;;) {
-        const nlohmann::json status = cluster_status(layout);
-        if (has_come(awaited, status)) return Exit::ok;
-        if (!running_up(layout))
-            return fail(Exit::unreachable, layout.root().string() +
-                                               ": nothing runs here any more; start it with "
-                                               "quorate up");
-        if (Clock::now() >= deadline) return did_not_come(awaited, status, timeout);
+        const auto status = target.status();
+        if (status && has_come(awaited, *status)) return Exit::ok;
+        if (home && !running_up(*home))
+            return fail(
+                Exit::unreachable,
+                home->root().string() + ": nothing runs here any more; start it with quorate up");
+        // An API server that fails for a moment does not end the wait.
+        if (Clock::now() >= deadline)
+            return status ? did_not_come(awaited, *status, timeout)
+                          : target.print_failure(status.error());
         // A short wait must not end a whole period late.
         const auto pause =
             std::clamp<Clock::duration>((Clock::now() - began) / 50, look_period / 10, look_period);
-        std::this_thread::sleep_for(pause);  // agents answer questions, and send no events
+        std::this_thread::sleep_for(home ? pause : kubectl_period);
     }
 }
 

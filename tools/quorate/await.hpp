@@ -14,6 +14,9 @@ namespace quorate::cli {
 
 // How often to ask the agents: they send no events.
 inline constexpr std::chrono::milliseconds look_period{200};
+inline constexpr std::chrono::milliseconds kubectl_period{1000};  // starts a kubectl for each pod
+
+class Target;
 
 struct Awaited {
     std::string state;  // steady, quorum-lost, parked, paused
@@ -24,6 +27,7 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status);
 
 // Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended.
+Exit await(Target& target, const Awaited& awaited, Span timeout);
 Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout);
 
 }  // namespace quorate::cli

@@ -1,16 +1,24 @@
 // quorate journal: lists the records of a journal, exports them to one file, or checks them.
+// Through kubectl it fetches the exports of the pods.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <iostream>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/journal/export.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/records.hpp"
 #include "tools/quorate/render.hpp"
-#include "tools/quorate/verbs.hpp"
+#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-struct JournalArguments {
+struct JournalArguments : TargetArguments {
+    std::string fetch_to = ".";
     std::string path;
     std::string file = "quorate-journal.bin";
     std::uint64_t from = 0;
@@ -60,9 +68,51 @@ Exit verify(const JournalArguments& arguments) {
     return Exit::ok;
 }
 
+// Writes to a temporary file and renames it after it was read back without damage. So a connection
+// that breaks in the middle leaves no file that looks like a journal.
+Result<void> fetch_journal(const kubectl::Cluster& cluster, const kubectl::Pod& pod,
+                           const std::string& file) {
+    const Scratch part(file + ".part-" + std::to_string(::getpid()));
+    const FileDescriptor out(
+        ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (out.get() < 0) return failed("create", errno, part.path());
+    const auto said =
+        cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, out.get());
+    if (!said) return tl::unexpected(said.error());
+    if (auto kept = sync(part.path()); !kept) return kept;
+    const auto whole = journal::open_exported(part.path());
+    if (!whole)
+        return refused("arrived incomplete: " + whole.error().what + "; try again", pod.name);
+    if (auto moved = move_durably(part.path(), file); !moved) return moved;
+    std::cout << file << ": records " << (*whole)->first().value << " to " << (*whole)->last().value
+              << std::endl;
+    return {};
+}
+
+Exit fetch_journals(const JournalArguments& arguments) {
+    const std::filesystem::path directory = arguments.fetch_to;
+    std::error_code error;
+    if (!std::filesystem::is_directory(directory, error))
+        return fail(Exit::usage, arguments.fetch_to + ": is not a directory; create it first");
+    const auto target = Target::find(arguments, Target::Needs::files);
+    if (!target) return target.error();
+    const auto pods = target->replicas();
+    if (pods.empty())
+        return fail(Exit::usage, "there are no pods; start them with " + target->command("resume"));
+    std::size_t fetched = 0;
+    for (const kubectl::Pod& pod : pods) {
+        if (auto done = fetch_journal(*target->cluster(), pod, directory / (pod.name + ".journal")))
+            ++fetched;
+        else
+            warn(target->reworded(text_of(done.error())));
+    }
+    if (fetched == 0) return fail(Exit::unreachable, "no journal was fetched");
+    return fetched == pods.size() ? Exit::ok : Exit::failed;
+}
+
 }  // namespace
 
-void add_journal(const Verb& program) {
+void add_journal(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<JournalArguments>();
     const Verb verb = program.add_verb("journal", "inspects a journal; agents may be running");
     const auto add = [&](const char* name, const char* meaning,
@@ -75,10 +125,20 @@ void add_journal(const Verb& program) {
     };
     add("list", "prints one line per record", list)
         .add_option("--from", arguments->from, "first event");
+    add("verify", "checksums, order, chain", verify);
+    if (reach == Reach::by_kubectl) {
+        const Verb fetching = verb.add_verb(
+            "export", "saves NAME-K.journal of each replica, for quorate replay on any machine");
+        arguments->timeout = "5m";  // a journal has up to 64 MiB
+        arguments->add_cluster(fetching, reach);
+        arguments->add_replica(fetching, "fetch only the journal of this replica");
+        fetching.add_option("-o,--output", arguments->fetch_to, "the directory to write to")
+            .show_default();
+        return fetching.runs([arguments] { return fetch_journals(*arguments); });
+    }
     const Verb exporting = add("export", "exports the journal to a single file", export_to);
     exporting.add_option("file", arguments->file, "output file; - is stdout").show_default();
     exporting.add_option("--from", arguments->from, "first event that must be replayable");
-    add("verify", "checksums, order, chain", verify);
 }
 
 }  // namespace quorate::cli

@@ -4,64 +4,60 @@
 #include <iostream>
 
 #include "adapters/process/log_file.hpp"
-#include "core/base/limits.hpp"
-#include "tools/quorate/home.hpp"
-#include "tools/quorate/log.hpp"
-#include "tools/quorate/verbs.hpp"
+#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-struct LogArguments {
-    std::string dir = default_dir();
-    std::optional<std::uint32_t> replica;
-    std::uint32_t last = log_lines_default;
+constexpr std::uint32_t log_lines_max = 100'000;
+
+struct LogArguments : TargetArguments {
+    std::uint32_t last = 50;
 };
 
-Result<std::filesystem::path> log_of(const LogArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
-    if (is_pod(layout)) {
-        if (arguments.replica)
-            return refused(
-                "a pod holds the log of its own replica alone; leave it out, or use "
-                "kubectl quorate log",
-                "--replica");
-        return std::filesystem::path(pod_etcd_log);
-    }
-    if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
-    if (!arguments.replica)
-        return refused("is missing; each replica has a log of its own", "--replica");
-    return layout.etcd_log(Ordinal{*arguments.replica});
+Result<std::string> end_of_log(const std::filesystem::path& path, std::uint32_t count) {
+    std::error_code error;
+    if (!std::filesystem::exists(path, error))
+        return refused(
+            "there is no log: no etcd was started on this volume yet; quorate explain says why",
+            path);
+    const auto lines = process::last_lines(path, count);
+    if (!lines) return tl::unexpected(lines.error());
+    std::string text;
+    for (const std::string& line : *lines)
+        text += line + '\n';
+    return text;
 }
 
 Exit log(const LogArguments& arguments) {
-    const auto path = log_of(arguments);
-    if (!path) return fail(Exit::usage, path.error());
-    std::error_code error;
-    if (!std::filesystem::exists(*path, error))
-        return fail(Exit::failed, path->string() +
-                                      ": there is no log: no etcd was started on this volume "
-                                      "yet; quorate explain says why");
-    const auto lines = process::last_lines(*path, arguments.last);
-    if (!lines) return fail(Exit::failed, lines.error());
-    for (const std::string& line : *lines)
-        std::cout << line << '\n';
-    std::cout << std::flush;
+    const auto target = Target::find(arguments, Target::Needs::files);
+    if (!target) return target.error();
+    if (target->replicas().size() != 1)
+        return fail(Exit::usage, "--replica: is missing; each replica has a log of its own");
+    const auto replies =
+        target->ask({"quorate", "log", "--last", std::to_string(arguments.last)},
+                    [&](const local::Layout& layout, Ordinal replica) {
+                        return end_of_log(is_pod(layout) ? pod_etcd_log : layout.etcd_log(replica),
+                                          arguments.last);
+                    });
+    const Result<std::string>& text = replies.at(0).said;
+    if (!text)
+        return target->home() ? fail(Exit::failed, text.error())
+                              : target->print_failure(text.error());
+    std::cout << *text << std::flush;
     return Exit::ok;
 }
 
 }  // namespace
 
-void add_log(const Verb& program) {
+void add_log(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<LogArguments>();
     const Verb verb = program.add_verb("log", "prints the end of a replica's etcd log");
     verb.add_option("--last", arguments->last, "number of lines to show")
         .in_range(1U, log_lines_max)
         .show_default();
-    verb.add_option("--replica", arguments->replica,
-                    "replica number; in a pod, defaults to that pod's replica")
-        .in_range(0U, limits::replicas_max - 1);
-    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    arguments->add_replica(verb, "replica number; optional if there is only one, and in a pod");
+    arguments->add_cluster(verb, reach);
     verb.runs([arguments] { return log(*arguments); });
 }
 

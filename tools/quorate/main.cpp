@@ -15,13 +15,13 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_up(program);
     add_down(program);
     add_scale(program);
-    add_status(program);
-    add_wait(program);
-    add_explain(program);
-    add_log(program);
-    add_journal(program);
+    add_status(program, Reach::locally);
+    add_wait(program, Reach::locally);
+    add_explain(program, Reach::locally);
+    add_log(program, Reach::locally);
+    add_journal(program, Reach::locally);
     add_replay(program);
-    add_recover(program);
+    add_recover(program, Reach::locally);
     add_set_aside(program);
     add_snapshot(program);
     add_restore(program);
@@ -29,7 +29,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_config(program);
     add_sim(program);
     add_upgrade(program);
-    add_certificates(program);
+    add_certificates(program, Reach::locally);
     add_run(program);
     add_control_plane(program);
     add_version(program);

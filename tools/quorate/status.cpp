@@ -1,21 +1,19 @@
+// quorate status: one line for each replica, and the state of the cluster.
+#include <ctime>
 #include <iostream>
-#include <nlohmann/json.hpp>
 
 #include "adapters/local/desired.hpp"
 #include "tools/quorate/agents.hpp"
-#include "tools/quorate/home.hpp"
 #include "tools/quorate/interrupted.hpp"
 #include "tools/quorate/json_text.hpp"
-#include "tools/quorate/output.hpp"
+#include "tools/quorate/kubectl/picture.hpp"
 #include "tools/quorate/render.hpp"
-#include "tools/quorate/verbs.hpp"
+#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-struct StatusArguments {
-    std::string dir = default_dir();
-    std::string output = "text";
+struct StatusArguments : TargetArguments {
     bool own = false;
 };
 
@@ -35,9 +33,24 @@ Exit own(const local::Layout& layout) {
     return Exit::ok;
 }
 
+Exit status_of_pods(const Target& target, const StatusArguments& arguments) {
+    const nlohmann::json picture = target.picture();
+    if (!printed(arguments, picture)) {
+        const auto width =
+            arguments.output == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
+        std::cout << render_replicas(picture, width, std::time(nullptr))
+                  << render_verdict(picture, target.cluster()->spoken()) << std::flush;
+    }
+    for (const nlohmann::json& pod : picture["pods"])
+        if (pod["answers"] == true) return Exit::ok;
+    return picture["pods"].empty() ? Exit::ok : Exit::unreachable;  // a paused cluster has no pods
+}
+
 Exit status(const StatusArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const auto target = Target::find(arguments, Target::Needs::agents);
+    if (!target) return target.error();
+    if (target->cluster()) return status_of_pods(*target, arguments);
+    const local::Layout& layout = *target->home();
     if (arguments.own) return own(layout);
     nlohmann::json status = cluster_status(layout);
     const auto interrupted = find_interrupted(layout);
@@ -60,13 +73,15 @@ Exit status(const StatusArguments& arguments) {
 
 }  // namespace
 
-void add_status(const Verb& program) {
+void add_status(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<StatusArguments>();
-    const Verb verb = program.add_verb("status", "shows members, roles, lag and the last decision");
-    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_flag("--own", arguments->own,
-                  "the unmerged answers of the agents here, as JSON; asks no other agents");
-    add_output(verb, arguments->output);
+    const Verb verb =
+        program.add_verb("status", "shows replicas, roles, readiness and the cluster's state");
+    arguments->add_cluster(verb, reach);
+    if (reach == Reach::locally)
+        verb.add_flag("--own", arguments->own,
+                      "the unmerged answers of the agents here, as JSON; asks no other agents");
+    arguments->add_format(verb, kubectl::Formats::machine_and_wide);
     verb.runs([arguments] { return status(*arguments); });
 }
 

@@ -10,16 +10,19 @@
 
 namespace quorate::cli {
 
+// How a verb of both programs reaches the agents (target.hpp).
+enum class Reach { locally, by_kubectl };
+
 void add_up(const Verb& program);
 void add_down(const Verb& program);
 void add_scale(const Verb& program);
-void add_status(const Verb& program);
-void add_wait(const Verb& program);
-void add_explain(const Verb& program);
-void add_log(const Verb& program);
-void add_journal(const Verb& program);
+void add_status(const Verb& program, Reach reach);
+void add_wait(const Verb& program, Reach reach);
+void add_explain(const Verb& program, Reach reach);
+void add_log(const Verb& program, Reach reach);
+void add_journal(const Verb& program, Reach reach);
 void add_replay(const Verb& program);
-void add_recover(const Verb& program);
+void add_recover(const Verb& program, Reach reach);
 void add_set_aside(const Verb& program);
 void add_snapshot(const Verb& program);
 // Runs verbs of `snapshot` where their store is.
@@ -37,7 +40,7 @@ void add_config(const Verb& program);
 void add_sim(const Verb& program);
 void add_upgrade(const Verb& program);
 void add_run(const Verb& program);
-void add_certificates(const Verb& program);
+void add_certificates(const Verb& program, Reach reach);
 void add_control_plane(const Verb& program);
 void add_version(const Verb& program);
 

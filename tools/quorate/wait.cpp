@@ -1,21 +1,19 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/await.hpp"
 #include "tools/quorate/checks.hpp"
-#include "tools/quorate/home.hpp"
-#include "tools/quorate/verbs.hpp"
+#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-struct WaitArguments {
-    std::string dir = default_dir();
+struct WaitArguments : TargetArguments {
     std::string state;
     std::optional<std::int64_t> replicas;
-    std::string timeout = "60s";
+    std::string patience = "60s";
 };
 
 Exit wait(const WaitArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
+    const auto timeout = duration_of("--timeout", arguments.patience);
     if (!timeout) return Exit::usage;
     if (arguments.state != "steady" && arguments.state != "quorum-lost" &&
         arguments.state != "parked")
@@ -27,21 +25,22 @@ Exit wait(const WaitArguments& arguments) {
             return fail(Exit::usage, fine.error());
         awaited.replicas = static_cast<std::uint32_t>(*arguments.replicas);
     }
-    const local::Layout layout = home_at(arguments.dir);
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    return await(layout, awaited, *timeout);
+    auto target = Target::find(arguments, Target::Needs::agents);
+    if (!target) return target.error();
+    return await(*target, awaited, *timeout);
 }
 
 }  // namespace
 
-void add_wait(const Verb& program) {
+void add_wait(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<WaitArguments>();
     const Verb verb = program.add_verb("wait", "waits for a state of the cluster");
     verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
     verb.add_option("--replicas", arguments->replicas, "also wait for this desired replica count");
-    verb.add_option("--timeout", arguments->timeout, "how long to wait, such as 60s or 5m")
+    verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
         .show_default();
-    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    arguments->timeout_flag = "--request-timeout";
+    arguments->add_cluster(verb, reach);
     verb.runs([arguments] { return wait(*arguments); });
 }
 

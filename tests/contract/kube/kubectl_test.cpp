@@ -146,6 +146,26 @@ TEST_F(KubectlQuorate, AKubectlThatIsNoneIsBadInput) {
     EXPECT_THAT(ran.err, AllOf(HasSubstr("/nowhere/kubectl"), HasSubstr("--kubectl PATH")));
 }
 
+TEST_F(KubectlQuorate, WaitEndsAfterItsTimeout) {
+    make_statefulset("one");
+    const Ran ran = quorate({"wait", "--for", "steady", "--timeout", "1ms"});
+    EXPECT_EQ(ran.status, timed_out);
+    EXPECT_THAT(ran.err, HasSubstr("not steady after 1ms"));
+}
+
+TEST_F(KubectlQuorate, AReplicaThatDoesNotExistIsBadInputAndOneWithoutAPodIsUnreachable) {
+    make_statefulset("one");
+    for (Words words : {Words{"log"}, {"explain"}, {"journal", "export", "-o", dir.path()}}) {
+        words.insert(words.end(), {"--replica", "3"});
+        EXPECT_THAT(quorate(words).err, HasSubstr("--replica: one has no replica 3"));
+        words.back() = "2";
+        const Ran ran = quorate(words);
+        EXPECT_EQ(ran.status, unreachable) << words[0];
+        EXPECT_THAT(ran.err, HasSubstr("there is no pod"));
+    }
+    EXPECT_EQ(quorate({"recover", "plan"}).status, unreachable);
+}
+
 TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
     make_statefulset("one");
     EXPECT_EQ(quorate({"pause", "one"}).status, 0);

@@ -83,7 +83,8 @@ void add_target_as(const std::string& name, const Verb& verb, CommonArguments& a
             "as for kubectl");
     verb.add_option("--kubectl", arguments.program,
                     "kubectl binary; default: $KUBECTL, then kubectl from PATH");
-    verb.add_option("--timeout", arguments.timeout, "how long one call of kubectl may take")
+    verb.add_option(arguments.timeout_flag, arguments.timeout,
+                    "how long one call of kubectl may take")
         .show_default();
 }
 
@@ -131,7 +132,7 @@ std::string silence_of(const PodReply& reply, const Spoken& spoken) {
 
 tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     Cluster cluster;
-    const auto timeout = duration_of("--timeout", arguments.timeout);
+    const auto timeout = duration_of(arguments.timeout_flag, arguments.timeout);
     if (!timeout) return tl::unexpected(Exit::usage);
     cluster.timeout_ = *timeout;
     cluster.kubectl_ = {program_of(arguments)};
@@ -192,6 +193,16 @@ Result<std::vector<Pod>> Cluster::pods_now() const {
     std::sort(pods.begin(), pods.end(),
               [](const Pod& a, const Pod& b) { return a.ordinal < b.ordinal; });
     return pods;
+}
+
+Result<void> Cluster::refresh() {
+    auto object = get({"statefulset", name_});
+    if (!object) return tl::unexpected(object.error());
+    statefulset_ = std::move(*object);
+    auto listed = pods_now();
+    if (!listed) return tl::unexpected(listed.error());
+    pods_ = std::move(*listed);
+    return {};
 }
 
 Result<Json> Cluster::statefulset_now() const {

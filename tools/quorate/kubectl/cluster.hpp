@@ -26,6 +26,7 @@ struct CommonArguments {
     std::string name;     // of the StatefulSet; empty: the only one of the namespace
     std::string program;  // kubectl; empty: $KUBECTL, or the one in PATH
     std::string timeout = "20s";
+    std::string timeout_flag = "--timeout";  // another name, if the verb needs this one
     std::string output;
     std::vector<std::pair<std::string, std::string>> passed;  // flags that kubectl gets as they are
 };
@@ -90,6 +91,7 @@ class Cluster {
     // Reads the objects again. Null: there is no such object.
     Result<Json> statefulset_now() const;
     Result<std::vector<Pod>> pods_now() const;
+    Result<void> refresh();  // updates statefulset() and pods()
 
   private:
     Cluster() = default;

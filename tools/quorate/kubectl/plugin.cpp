@@ -12,18 +12,19 @@ bool is_plugin(const char* program) {
 }
 
 void add_verbs(const Verb& program) {
-    kubectl::add_status(program);
+    add_status(program, Reach::by_kubectl);
+    add_wait(program, Reach::by_kubectl);
     kubectl::add_members(program);
-    kubectl::add_explain(program);
-    kubectl::add_log(program);
-    kubectl::add_recover(program);
-    kubectl::add_journal(program);
+    add_explain(program, Reach::by_kubectl);
+    add_log(program, Reach::by_kubectl);
+    add_recover(program, Reach::by_kubectl);
+    add_journal(program, Reach::by_kubectl);
     add_replay(program);
     kubectl::add_policy(program);
     kubectl::add_pause(program);
     kubectl::add_snapshot(program);
     kubectl::add_restore(program);
-    kubectl::add_certificates(program);
+    add_certificates(program, Reach::by_kubectl);
     add_version(program);
 }
 
