@@ -105,9 +105,32 @@ Result<void> put(Bytes& field, const Key& key, const std::string& value) {
     return {};
 }
 
+// A scalar, or for a list its items with spaces between.
+std::optional<std::string> value_of(const YAML::Node& node) {
+    if (node.IsScalar()) return node.Scalar();
+    if (!node.IsSequence()) return std::nullopt;
+    std::string text;
+    for (const YAML::Node& item : node) {
+        if (!item.IsScalar()) return std::nullopt;
+        text += (text.empty() ? "" : " ") + item.Scalar();
+    }
+    return text;
+}
+
+// "A B" for "[A, B]", the form of quorate.yaml.
+std::optional<std::string> items_of(const std::string& value) {
+    try {
+        return value.starts_with("[") ? value_of(YAML::Load(value)) : value;
+    } catch (const YAML::Exception&) {
+        return std::nullopt;
+    }
+}
+
 Result<void> put(Arguments& field, const Key& key, const std::string& value) {
+    const auto items = items_of(value);
+    if (!items) return bad_value(key.name, value, "a list such as [--a=1, --b=2]");
     Arguments arguments;
-    std::istringstream words(value);
+    std::istringstream words(*items);
     for (std::string word; words >> word;) {
         if (!word.starts_with("-"))
             return bad_value(key.name, word, "an argument of the form --flag=value");
@@ -161,18 +184,6 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
 
 std::string place(const std::filesystem::path& file, const YAML::Mark& mark) {
     return file.string() + ":" + std::to_string(mark.line + 1);
-}
-
-// A scalar, or for a list its items with spaces between.
-std::optional<std::string> value_of(const YAML::Node& node) {
-    if (node.IsScalar()) return node.Scalar();
-    if (!node.IsSequence()) return std::nullopt;
-    std::string text;
-    for (const YAML::Node& item : node) {
-        if (!item.IsScalar()) return std::nullopt;
-        text += (text.empty() ? "" : " ") + item.Scalar();
-    }
-    return text;
 }
 
 Result<void> set_entry(Choices& choices, const std::filesystem::path& file, const YAML::Node& key,

@@ -32,6 +32,28 @@ TEST_F(Forming, ThreeReplicasFormInParallelAndServeEtcdctlThroughClientEnv) {
     EXPECT_EQ(ran.status, 0) << ran.err;
     EXPECT_NE(ran.out.find("hand"), std::string::npos) << ran.out;
     EXPECT_NE(ran.out.find("quorate-2"), std::string::npos) << ran.out;
+
+    const TempDir dir;
+    const Ran example =
+        run({"/bin/bash", "-c", R"sh(cd "$1" && . "$0" && eval "$(sed -n 's/^#   //p' "$0")")sh",
+             cluster().layout().client_env(), dir.path()});
+    EXPECT_TRUE(fs::exists(dir / "snapshot.db")) << example.err;
+}
+
+// Otherwise the leader waits 7 s for a member that is stopping too.
+TEST_F(Forming, DownStopsTheLeaderLast) {
+    form();
+    const MemberId highest = cluster().record().replicas.find(Ordinal{2})->member_id;
+    cluster().await("replica 2 to lead", [&] {
+        std::ignore = cluster().client(cluster().leader())->move_leader(highest, seconds(5));
+        return cluster().leader() == 2;
+    });
+    cluster().stop_all();
+    const std::string said = cluster().said();
+    const std::size_t last = said.rfind(": agent is being stopped");
+    EXPECT_EQ(said.at(last - 1), '2') << said;
+    cluster().start();
+    cluster().await_steady(3);
 }
 
 // Three founders were named, but only one replica was desired before the others began (S2), as if

@@ -3,10 +3,12 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <charconv>
+#include <cstddef>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -34,8 +36,13 @@ bool taken(std::uint16_t port) {
     return !bound && error == EADDRINUSE;
 }
 
+struct PortUsers {
+    std::set<std::string> listeners;
+    std::set<std::string> connections;
+};
+
 // Sockets with this local port: field 2 is address:port in hexadecimal, field 10 the inode.
-void add_inodes(const char* table, std::uint16_t port, std::set<std::string>& inodes) {
+void add_inodes(const char* table, std::uint16_t port, PortUsers& users) {
     std::ifstream file(table);
     std::string line;
     std::getline(file, line);  // the heading
@@ -50,7 +57,9 @@ void add_inodes(const char* table, std::uint16_t port, std::set<std::string>& in
         if (colon == std::string::npos) continue;
         unsigned number = 0;
         std::from_chars(local.data() + colon + 1, local.data() + local.size(), number, 16);
-        if (number == port && inode != "0") inodes.insert("socket:[" + inode + "]");
+        const bool listens = state == "0A";
+        if (number == port)
+            (listens ? users.listeners : users.connections).insert("socket:[" + inode + "]");
     }
 }
 
@@ -61,13 +70,7 @@ bool has_one_open(const fs::path& process, const std::set<std::string>& inodes) 
     return false;
 }
 
-}  // namespace
-
-std::optional<std::string> holder_of_port(std::uint16_t port) {
-    if (!taken(port)) return std::nullopt;
-    std::set<std::string> inodes;
-    add_inodes("/proc/net/tcp", port, inodes);
-    add_inodes("/proc/net/tcp6", port, inodes);
+std::optional<std::string> process_with(const std::set<std::string>& inodes) {
     std::error_code error;
     for (const auto& entry : fs::directory_iterator("/proc", error)) {
         const std::string pid = entry.path().filename();
@@ -78,7 +81,48 @@ std::optional<std::string> holder_of_port(std::uint16_t port) {
         std::getline(file, name);
         return name + " (pid " + pid + ")";
     }
-    return "a process of another user, or by a connection that closed less than a minute ago";
+    return std::nullopt;
+}
+
+// A line of /proc/net/unix ends with the inode and the name.
+std::optional<std::string> process_with_claim(const std::string& name) {
+    std::ifstream table("/proc/net/unix");
+    for (std::string inode, word; table >> word; inode = word)
+        if (word == "@" + name) return process_with({"socket:[" + inode + "]"});
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<PortHolder> holder_of_port(std::uint16_t port) {
+    if (!taken(port)) return std::nullopt;
+    PortUsers users;
+    add_inodes("/proc/net/tcp", port, users);
+    add_inodes("/proc/net/tcp6", port, users);
+    if (!users.listeners.empty())
+        return PortHolder{process_with(users.listeners).value_or("a process of another user")};
+    if (users.connections.empty()) return PortHolder{"another process"};
+    const auto process = process_with(users.connections);
+    return PortHolder{"an outgoing connection of " + process.value_or("this machine"), true};
+}
+
+PortClaims::~PortClaims() {
+    for (const int fd : sockets_)
+        ::close(fd);
+}
+
+std::optional<PortHolder> PortClaims::claim(std::uint16_t port) {
+    const std::string name = "quorate-port-" + std::to_string(port);
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    name.copy(address.sun_path + 1, name.size());
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
+    const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return holder_of_port(port);
+    sockets_.push_back(fd);
+    if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 && errno == EADDRINUSE)
+        return PortHolder{process_with_claim(name).value_or("another quorate up")};
+    return holder_of_port(port);
 }
 
 }  // namespace quorate::cli

@@ -303,6 +303,7 @@ Exit rotate(const CertificatesArguments& arguments) {
         return Exit::ok;
     }
     const local::Layout& layout = *target->home();
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (arguments.authority) {
         if (auto machine =
                 must_not_be_in_a_pod(layout, "use kubectl quorate certificates rotate --authority");

@@ -104,22 +104,22 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
     return {};
 }
 
-Result<void> check_ports_of(const Setup& setup, Ordinal ordinal) {
+Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims) {
     const local::Ports ports = local::ports_of(setup.port_base, ordinal);
     std::vector<std::uint16_t> needed{ports.client, ports.peer, ports.metrics};
     if (setup.choices.peers_over == host::PeersOver::tcp) needed.push_back(ports.agent);
-    for (const std::uint16_t port : needed)
-        if (const auto holder = holder_of_port(port))
-            return refused("port " + std::to_string(port) + " of replica " +
-                               std::to_string(ordinal.value) + " is in use by " + *holder +
-                               "; stop it, or choose other ports with --port-base",
-                           "--port-base " + std::to_string(setup.port_base));
-    return {};
-}
-
-Result<void> check_ports(const Setup& setup, std::uint32_t replicas) {
-    for (std::uint32_t i = 0; i < replicas; ++i)
-        if (auto free = check_ports_of(setup, Ordinal{i}); !free) return free;
+    for (const std::uint16_t port : needed) {
+        const auto holder = claims != nullptr ? claims->claim(port) : holder_of_port(port);
+        if (!holder) continue;
+        const char* step =
+            holder->is_connection
+                ? "; try again a minute after it has closed. To prevent this, add the cluster's "
+                  "ports to the sysctl net.ipv4.ip_local_reserved_ports"
+                : "; stop it, or choose other ports with --port-base";
+        return refused("port " + std::to_string(port) + " of replica " +
+                           std::to_string(ordinal.value) + " is in use by " + holder->name + step,
+                       "--port-base " + std::to_string(setup.port_base));
+    }
     return {};
 }
 

@@ -6,6 +6,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/local/layout.hpp"
+#include "tools/cli/ports.hpp"
 #include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
@@ -17,9 +18,8 @@ Result<void> check_port_base(std::int64_t base);
 // it. `ports_are_named`: on the command line, for volumes that do not record them.
 Result<void> check_directory(const local::Layout& layout, bool ports_are_named);
 
-// The ports of one replica, or of this many replicas, are free.
-Result<void> check_ports_of(const Setup& setup, Ordinal ordinal);
-Result<void> check_ports(const Setup& setup, std::uint32_t replicas);
+// The ports of one replica are free. With `claims`, they are claimed too.
+Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims = nullptr);
 
 // The disk has room for the files that new replicas preallocate.
 Result<void> check_space(const local::Layout& layout, std::uint32_t replicas);

@@ -79,6 +79,11 @@ Result<void> write_client_env(const local::Layout& layout, const Setup& setup,
                               std::uint32_t replicas) {
     if (replicas == 0) return {};
     std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
+    text +=
+        "# Some commands need a single endpoint. Set the variable, since --endpoints conflicts "
+        "with it:\n";
+    text += "#   ETCDCTL_ENDPOINTS=" + endpoints(setup.tls, setup.port_base, 1) +
+            " etcdctl snapshot save snapshot.db\n";
     text += std::string(endpoints_begin) + endpoints(setup.tls, setup.port_base, replicas) + "'\n";
     if (setup.tls) {
         text += "export ETCDCTL_CACERT=" + quoted((layout.pki() / "ca.crt").string()) + "\n";

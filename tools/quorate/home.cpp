@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,6 +12,25 @@
 #include "tools/cli/printable.hpp"
 
 namespace quorate::cli {
+namespace {
+
+// Not always the user of this process: NFS, for example, maps root to another one.
+uid_t owner_of_new_files(const std::filesystem::path& folder) {
+    std::string name = folder / "owner-XXXXXX";
+    const FileDescriptor file(::mkstemp(name.data()));
+    if (file.get() < 0) return ::geteuid();
+    ::unlink(name.c_str());
+    struct stat made {};
+    return ::fstat(file.get(), &made) == 0 ? made.st_uid : ::geteuid();
+}
+
+std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
+    struct stat found {};
+    if (::stat(path.c_str(), &found) != 0 || found.st_uid == ::geteuid()) return std::nullopt;
+    return found.st_uid;
+}
+
+}  // namespace
 
 std::string default_dir() {
     return is_pod(local::Layout(pod_run_dir)) ? pod_run_dir : "quorate-data";
@@ -54,8 +74,34 @@ std::optional<pid_t> running_up(const local::Layout& layout) {
     return static_cast<pid_t>(std::strtol((*content)->c_str(), nullptr, 10));
 }
 
+Result<void> must_own(const local::Layout& layout) {
+    if (is_pod(layout)) return {};
+    const std::string take_over =
+        "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
+    const auto owner = other_owner_of(layout.cluster());
+    if (owner && *owner != owner_of_new_files(layout.cluster()))
+        return refused("belongs to another user; run this command with sudo -u '#" +
+                           std::to_string(*owner) +
+                           "', or stop the cluster and take it over: " + take_over,
+                       layout.root());
+    // Not the volumes: their agents report them, and one volume must not keep the cluster down.
+    std::vector<std::filesystem::path> shared{layout.root(), layout.pki()};
+    std::error_code error;
+    for (const auto& folder : {layout.cluster(), layout.pki()})
+        for (const auto& entry : std::filesystem::directory_iterator(folder, error))
+            shared.push_back(entry.path());
+    for (const auto& path : shared)
+        if (other_owner_of(path) && ::access(path.c_str(), R_OK) != 0 && errno == EACCES)
+            return refused(
+                "belongs to another user; if quorate was run with sudo here, run: " + take_over,
+                path);
+    return {};
+}
+
 Result<void> must_be_home(const local::Layout& layout) {
     std::error_code error;
+    if (::access(layout.setup().c_str(), R_OK) != 0 && errno == EACCES)
+        if (auto owned = must_own(layout); !owned) return owned;
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
         return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                            ", or name another directory with --dir",

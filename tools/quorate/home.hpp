@@ -52,6 +52,9 @@ std::optional<pid_t> running_up(const local::Layout& layout);
 Result<void> must_be_home(const local::Layout& layout);
 // ... and unavailable when no `up` runs there.
 Result<pid_t> must_run(const local::Layout& layout);
+// For verbs that write to the directory. Its files are private, so what one user writes, root
+// included, locks any other user out. Also refused when that has already happened.
+Result<void> must_own(const local::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const local::Layout& layout, const std::string& instead);
 // Prints the failure of must_run and returns the exit code.

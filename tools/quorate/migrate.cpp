@@ -106,6 +106,7 @@ Exit apply(const MigrateArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
     const local::Layout layout = home_at(arguments.dir);
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone)
@@ -201,6 +202,7 @@ Exit abort(const MigrateArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
     const local::Layout layout = home_at(arguments.dir);
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     if (auto ended = end_running(layout); !ended) return fail(Exit::failed, ended.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");

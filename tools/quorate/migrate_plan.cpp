@@ -198,6 +198,7 @@ Exit plan_migration(const PlanArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "set it in the values of the chart"); !machine)
         return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone) return fail(Exit::refused, "a migration or restore of this cluster is running");

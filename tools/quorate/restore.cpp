@@ -69,6 +69,7 @@ Exit plan(RestoreArguments arguments) {
     arguments.source.moment = *moment;
     if (auto machine = must_not_be_in_a_pod(layout, "use quorate on a machine"); !machine)
         return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (auto found = check_source(arguments.source); !found)
         return fail(Exit::usage, found.error());
@@ -113,6 +114,7 @@ Exit apply(const RestoreArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
     const local::Layout layout = home_at(arguments.dir);
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone) return fail(Exit::refused, "another restore of this cluster is running");
@@ -153,6 +155,7 @@ Exit apply(const RestoreArguments& arguments) {
 // After an interrupted `apply`: the cluster goes on with the data that it has.
 Exit abort(const RestoreArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone)

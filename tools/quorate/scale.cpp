@@ -39,6 +39,7 @@ Exit scale(const ScaleArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
         return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (const auto restore = read_restore_plan(layout); restore && is_half_begun(layout))
         return fail(

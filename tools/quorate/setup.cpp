@@ -41,6 +41,7 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
                 one.at("etcd").get<std::string>();
         setup.tls = json.at("tls").get<bool>();
         setup.port_base = json.at("port_base").get<std::uint16_t>();
+        setup.assigned = json.value("assigned", Assignments());
         if (auto done = set_all(setup.choices, json.at("settings")); !done)
             return refused(done.error().what, file);
         return std::optional(setup);
@@ -57,8 +58,9 @@ Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) 
     for (const auto& [ordinal, etcd] : setup.etcd_of)
         others.push_back({{"ordinal", ordinal}, {"etcd", etcd.string()}});
     const nlohmann::json json = {
-        {"format", format}, {"etcd", setup.etcd.string()},  {"etcd_of", others},
-        {"tls", setup.tls}, {"port_base", setup.port_base}, {"settings", settings}};
+        {"format", format},          {"etcd", setup.etcd.string()},  {"etcd_of", others},
+        {"tls", setup.tls},          {"port_base", setup.port_base}, {"settings", settings},
+        {"assigned", setup.assigned}};
     return replace_file(file, json_lines(json) + "\n");
 }
 

@@ -12,6 +12,8 @@
 
 namespace quorate::cli {
 
+using Assignments = std::map<std::string, std::string>;  // values of settings, by key
+
 struct Setup {
     std::filesystem::path etcd;  // absolute
     // Replicas that run another etcd, in the middle of an upgrade.
@@ -19,6 +21,7 @@ struct Setup {
     bool tls = true;
     std::uint16_t port_base = 2379;
     host::Choices choices;
+    Assignments assigned;  // the choices that came from --set, which the next `up` keeps
 };
 
 // The etcd that this replica runs.

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <nlohmann/json.hpp>
 #include <system_error>
 #include <vector>
 
@@ -31,10 +32,11 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr auto lived_well = std::chrono::seconds(10);  // running this long resets the back-off
-constexpr auto ready_look = milliseconds(200);         // ordered: is the one before ready?
-constexpr auto slow_look = milliseconds(1'000);        // the delay when an inotify event is lost
-constexpr auto vote_look = std::chrono::seconds(1);    // is the member removed?
+constexpr auto lived_well = std::chrono::seconds(10);     // running this long resets the back-off
+constexpr auto ready_look = milliseconds(200);            // ordered: is the one before ready?
+constexpr auto slow_look = milliseconds(1'000);           // the delay when an inotify event is lost
+constexpr auto vote_look = std::chrono::seconds(1);       // is the member removed?
+constexpr auto followers_lead = std::chrono::seconds(2);  // at most; then the leader is stopped
 constexpr Span ready_deadline = quorate::milliseconds(500);
 constexpr Span leftover_grace = quorate::seconds(10);  // after SIGKILL
 
@@ -120,7 +122,10 @@ void Supervisor::take_signals() {
     signalfd_siginfo info{};
     while (::read(signals_, &info, sizeof info) == sizeof info) {
         if (info.ssi_signo == SIGCHLD) continue;
-        if (++stops_ == 1) hooks_.print_line("stopping; data is kept");
+        if (++stops_ == 1) {
+            hooks_.print_line("stopping; data is kept");
+            find_leader();
+        }
         if (stops_ == 2)
             for (Slot& slot : slots_)
                 slot.kill_at = Clock::now();
@@ -170,7 +175,7 @@ void Supervisor::ask_to_end(std::uint32_t ordinal) {
     Slot& slot = slots_[ordinal];
     slot.ending = true;
     slot.votes = wanted() > 0 && is_still_member(layout_, Ordinal{ordinal});
-    slot.kill_at = Clock::now() + chrono_of(setup_.choices.grace_period);
+    slot.kill_at = Clock::now() + chrono_of(stops_ > 1 ? Span{} : setup_.choices.grace_period);
     ::kill(slot.pid, SIGTERM);
     hooks_.print_line("replica " + std::to_string(ordinal) + ": agent is being stopped");
 }
@@ -181,6 +186,20 @@ bool Supervisor::may_be_signalled(std::uint32_t ordinal) const {
     return api::Client(layout_.socket(Ordinal{ordinal})).status(ready_deadline).has_value();
 }
 
+void Supervisor::find_leader() {
+    for (const nlohmann::json& answer : ask_status(layout_))
+        if (answer["self"]["leader"] == true)
+            leader_ = answer["self"]["ordinal"].get<std::uint32_t>();
+    leader_stops_at_ = Clock::now() + followers_lead;
+}
+
+// A leader that stops hands over to a connected member. If that one is stopping too, it waits out
+// its request timeout of 7 s (etcd 3.4, EtcdServer.TransferLeadership). So it is stopped last.
+bool Supervisor::waits_for_followers(std::uint32_t ordinal) const {
+    return stops_ == 1 && leader_ == ordinal && Clock::now() < leader_stops_at_ &&
+           std::ranges::count_if(slots_, [](const Slot& slot) { return slot.pid != 0; }) > 1;
+}
+
 void Supervisor::end_surplus() {
     const bool one_by_one = stops_ == 0 && desired_ && desired_->policy == PodManagement::ordered;
     for (std::uint32_t i = limits::replicas_max; i-- > wanted();) {
@@ -189,7 +208,7 @@ void Supervisor::end_surplus() {
             slot.created = slot.created && slot.votes;
             continue;
         }
-        if (!slot.ending && !may_be_signalled(i)) continue;
+        if (!slot.ending && (!may_be_signalled(i) || waits_for_followers(i))) continue;
         if (!slot.ending) ask_to_end(i);
         if (one_by_one) return;
     }

@@ -63,6 +63,8 @@ class Supervisor {
     void reap();
     void ended(std::uint32_t ordinal, int status);
     void reconcile();
+    void find_leader();
+    bool waits_for_followers(std::uint32_t ordinal) const;
     void end_surplus();
     void start_missing();
     void start(std::uint32_t ordinal);
@@ -82,6 +84,8 @@ class Supervisor {
     std::string desired_fault_;  // reported once
     std::array<Slot, limits::replicas_max> slots_;
     int stops_ = 0;  // how many stop signals came: the second one kills the agents
+    std::optional<std::uint32_t> leader_;  // at the first stop signal
+    Clock::time_point leader_stops_at_;
     bool announced_start_ = false;
     int signals_ = -1;
     int changes_ = -1;

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
 #include <functional>
@@ -55,6 +56,7 @@ struct UpArguments {
     bool detach = false;
     bool no_tls = false;
     std::vector<std::string> set;
+    std::vector<std::string> unset;
     std::string backup;
     Source from;
 };
@@ -63,6 +65,7 @@ struct Plan {
     local::Layout layout;
     Setup setup;
     Desired desired;
+    Assignments assigned_before = {};
 };
 
 Result<void> check_public_keys(const std::string& keys) {
@@ -78,15 +81,8 @@ Result<void> check_public_keys(const std::string& keys) {
 // new: an old one that is away must not keep the cluster down.
 Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>& before,
                            host::Choices& choices) {
-    for (std::string* setting :
-         {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
-          &choices.backup_drill, &choices.backup_encrypt_to})
-        if (*setting == "none") setting->clear();
-    if (wanted == "none") {
-        choices.backup_store.clear();
-        return {};
-    }
-    if (before) {
+    if (wanted == "none") choices.backup_store.clear();
+    if (before && wanted != "none") {
         const host::Choices& last = before->choices;
         if (choices.backup_store.empty()) choices.backup_store = last.backup_store;
         if (choices.backup_schedule.empty()) choices.backup_schedule = last.backup_schedule;
@@ -94,6 +90,11 @@ Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>
         if (choices.backup_drill.empty()) choices.backup_drill = last.backup_drill;
         if (choices.backup_encrypt_to.empty()) choices.backup_encrypt_to = last.backup_encrypt_to;
     }
+    for (std::string* setting :
+         {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
+          &choices.backup_drill, &choices.backup_encrypt_to})
+        if (*setting == "none") setting->clear();
+    if (wanted == "none") return {};
     if (!choices.backup_drill.empty() && !choices.backup_encrypt_to.empty())
         return refused("cannot restore an encrypted backup; set it or backup_encrypt_to to none",
                        "backup_drill");
@@ -104,12 +105,45 @@ Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>
     return {};
 }
 
-Result<host::Choices> choices_of(const UpArguments& arguments, const local::Layout& layout) {
+// Applies --unset and --set to the earlier assignments. Within one command, etcd_arguments add up.
+Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all) {
+    for (const std::string& key : arguments.unset)
+        if (all.erase(key) == 0)
+            return refused(key.starts_with("backup_")
+                               ? "use --set " + key + "=none instead"
+                               : "\"" + key + "\" was not given with --set before",
+                           "--unset");
+    std::string for_etcd;
+    for (const std::string& assignment : arguments.set) {
+        host::Choices parsed;
+        if (auto done = host::set(parsed, assignment); !done)
+            return refused(done.error().what, "--set");
+        for (const std::string& word : parsed.etcd_arguments)
+            for_etcd += (for_etcd.empty() ? "" : " ") + word;
+        const std::string key = assignment.substr(0, assignment.find('='));
+        all[key] = key == "etcd_arguments" ? for_etcd : assignment.substr(key.size() + 1);
+    }
+    return all;
+}
+
+// They override quorate.yaml, which would be a surprise if they were invisible.
+void print_kept_settings(const UpArguments& arguments, const Assignments& assigned) {
+    for (const auto& [key, value] : assigned) {
+        const auto names_it = [start = key + "="](const auto& one) {
+            return one.starts_with(start);
+        };
+        if (std::ranges::none_of(arguments.set, names_it))
+            std::cout << "keeps the earlier --set " << as_word(key + "=" + value) << "; --unset "
+                      << key << " removes it" << std::endl;
+    }
+}
+
+Result<host::Choices> choices_of(const Assignments& assigned, const local::Layout& layout) {
     host::Choices choices;
     if (auto read = host::set_from_yaml(choices, layout.config()); !read)
         return tl::unexpected(read.error());
-    for (const std::string& assignment : arguments.set)
-        if (auto done = host::set(choices, assignment); !done)
+    for (const auto& [key, value] : assigned)
+        if (auto done = host::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
     if (!choices.backup_schedule.empty() && choices.backup_schedule != "none")
         if (auto schedule = revisions::parse_schedule(choices.backup_schedule); !schedule)
@@ -217,6 +251,7 @@ Result<Plan> plan(const UpArguments& arguments) {
     if (arguments.port_base)
         if (auto fine = check_port_base(*arguments.port_base); !fine)
             return tl::unexpected(fine.error());
+    if (auto owned = must_own(plan.layout); !owned) return tl::unexpected(owned.error());
     if (auto fine = check_directory(plan.layout, arguments.port_base.has_value()); !fine)
         return tl::unexpected(fine.error());
     if (const auto pid = running_up(plan.layout))
@@ -231,9 +266,15 @@ Result<Plan> plan(const UpArguments& arguments) {
     if (*before)
         if (auto stays = keep_what_stays(arguments, **before, plan.setup); !stays)
             return tl::unexpected(stays.error());
-    auto choices = choices_of(arguments, plan.layout);
+    if (*before) plan.assigned_before = (*before)->assigned;
+    auto assigned = assignments_of(arguments, plan.assigned_before);
+    if (!assigned) return tl::unexpected(assigned.error());
+    auto choices = choices_of(*assigned, plan.layout);
     if (!choices) return tl::unexpected(choices.error());
     plan.setup.choices = *choices;
+    // The settings of the backup stay wherever they came from (settle_backup).
+    std::erase_if(*assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
+    plan.setup.assigned = *assigned;
     if (auto settled = settle_backup(arguments.backup, *before, plan.setup.choices); !settled)
         return tl::unexpected(settled.error());
     auto desired = desired_of(arguments, plan.layout);
@@ -397,13 +438,12 @@ Result<void> make_cluster_folder(const local::Layout& layout, std::function<void
     return {};
 }
 
-// Also checks the ports of surplus replicas, which run until their members are removed.
-Result<void> check_all_ports(const Plan& plan) {
+// Also takes the ports of surplus replicas, which run until their members are removed.
+Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
     const std::uint32_t replicas = plan.desired.replicas;
-    if (auto free = check_ports(plan.setup, replicas); !free || replicas == 0) return free;
-    for (std::uint32_t i = replicas; i < limits::replicas_max; ++i)
-        if (is_still_member(plan.layout, Ordinal{i}))
-            if (auto free = check_ports_of(plan.setup, Ordinal{i}); !free) return free;
+    for (std::uint32_t i = 0; replicas > 0 && i < limits::replicas_max; ++i)
+        if (i < replicas || is_still_member(plan.layout, Ordinal{i}))
+            if (auto free = check_ports_of(plan.setup, Ordinal{i}, &claims); !free) return free;
     return {};
 }
 
@@ -418,7 +458,8 @@ Exit up(const UpArguments& arguments) {
     const auto held = lock(layout);
     if (!held) return fail(Exit::usage, held.error());
     if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
-    if (auto free = check_all_ports(*planned); !free) {
+    PortClaims claims;
+    if (auto free = check_all_ports(*planned, claims); !free) {
         undo();
         return fail(Exit::usage, free.error());
     }
@@ -430,7 +471,13 @@ Exit up(const UpArguments& arguments) {
         if (!place) return fail(Exit::usage, place.error());
         RestoredVolume volume(std::move(*place));
         const auto name = volume.prepare(source_for(arguments, layout), Revision{});
-        if (!name) return unusable(name.error());
+        if (!name) {
+            // A setting of this command, such as a small quota, may be the cause.
+            Setup setup = planned->setup;
+            setup.assigned = planned->assigned_before;
+            if (auto put = write_setup(layout.setup(), setup); !put) warn(text_of(put.error()));
+            return unusable(name.error());
+        }
         if (auto put = volume.put_in_place("interrupted-restore"); !put)
             return fail(Exit::failed, put.error());
         std::cout << "begins with the content of " << *name << std::endl;
@@ -438,6 +485,7 @@ Exit up(const UpArguments& arguments) {
     if (replicas > 0 && replicas % 2 == 0)
         warn(std::to_string(replicas) + " replicas survive no more failures than " +
              std::to_string(replicas - 1) + "; an odd number is better");
+    print_kept_settings(arguments, planned->setup.assigned);
     block_signals();
     return arguments.detach ? detached(*planned, *held) : attached(*planned, *held);
 }
@@ -466,6 +514,8 @@ void add_up(const Verb& program) {
     verb.add_flag("--no-tls", arguments->no_tls, "disable TLS for peers and clients");
     verb.add_option("--set", arguments->set,
                     "a setting as KEY=VALUE; repeatable; see docs/reference/settings.md")
+        .one_value_each_time();
+    verb.add_option("--unset", arguments->unset, "remove the KEY of an earlier --set; repeatable")
         .one_value_each_time();
     verb.runs([arguments] { return up(*arguments); });
 }

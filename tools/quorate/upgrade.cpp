@@ -94,6 +94,7 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (auto machine = must_not_be_in_a_pod(layout, "use helm upgrade with another image");
         !machine)
         return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto etcd = find_etcd(arguments.etcd);
     if (!etcd) return fail(Exit::usage, etcd.error());

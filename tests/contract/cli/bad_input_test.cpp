@@ -156,6 +156,105 @@ TEST_F(BadInput, APortInUseIsNamedWithItsProcess) {
     nothing_was_made();
 }
 
+TEST_F(BadInput, APortOfAnOutgoingConnectionIsNotBlamedOnAServer) {
+    const auto far = static_cast<std::uint16_t>(ports.base() + 99);
+    const int server = listen_at(far);
+    const int client = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const linger no_time_wait{1, 0};
+    ::setsockopt(client, SOL_SOCKET, SO_LINGER, &no_time_wait, sizeof no_time_wait);
+    const auto near = static_cast<std::uint16_t>(ports.base() + 95);  // no cluster has used it
+    sockaddr_in address{AF_INET, htons(near), {htonl(INADDR_LOOPBACK)}, {}};
+    ASSERT_EQ(::bind(client, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+    address.sin_port = htons(far);
+    ASSERT_EQ(::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+    refused(try_up({"--port-base", std::to_string(near)}), usage,
+            {"outgoing connection", std::to_string(::getpid()), "ip_local_reserved_ports"});
+    ::close(client);
+    ::close(server);
+}
+
+TEST_F(BadInput, PortsOfAnotherClusterAreRefusedBeforeItListensOnThem) {
+    start();
+    up.suspend();  // so that it does not start the agent again
+    ASSERT_TRUE(eventually([&] {
+        const auto all = processes_about(dir);
+        for (const pid_t pid : all)
+            if (pid != up.pid()) ::kill(pid, SIGKILL);
+        return all.size() == 1;
+    }));
+    dir = root / "second";
+    refused(try_up({"--detach"}), usage, {"in use by", "(pid " + std::to_string(up.pid()) + ")"});
+    nothing_was_made();
+}
+
+// Without replicas: no etcd is needed to see what `up` decides.
+struct UpAgain : BadInput {
+    std::string up_and_down(std::vector<std::string> words) {
+        words.insert(words.begin(), {"up", "--dir", dir, "--replicas", "0", "--detach"});
+        const Ran ran = quorate(words);
+        EXPECT_EQ(ran.status, 0) << ran.err;
+        EXPECT_EQ(quorate({"down", "--dir", dir}).status, 0);
+        return ran.out;
+    }
+    std::string setting(const std::string& key) {
+        const std::string text = text_of(local::Layout(dir).setup());
+        const std::string start = '"' + key + "\": \"";
+        const std::size_t from = text.find(start, text.find("\"settings\"")) + start.size();
+        return text.substr(from, text.find('"', from) - from);
+    }
+};
+
+TEST_F(UpAgain, KeepsASettingUntilItIsUnset) {
+    up_and_down({"--set", "snapshot_count=77"});
+    std::ofstream(dir / "quorate.yaml") << "snapshot_count: 88\n";
+    EXPECT_NE(up_and_down({}).find("--unset snapshot_count"), std::string::npos);
+    EXPECT_EQ(setting("snapshot_count"), "77");
+    up_and_down({"--unset", "snapshot_count"});
+    EXPECT_EQ(setting("snapshot_count"), "88");
+    refused(quorate({"up", "--detach", "--dir", dir, "--unset", "snapshot_cont"}), usage,
+            {"snapshot_cont"});
+}
+
+TEST_F(UpAgain, KeepsASettingOfTheBackupUntilItIsNone) {
+    up_and_down({"--set", "backup_schedule=6h"});
+    up_and_down({});
+    EXPECT_EQ(setting("backup_schedule"), "6h");
+    up_and_down({"--set", "backup_schedule=none"});
+    EXPECT_EQ(setting("backup_schedule"), "");
+}
+
+TEST_F(UpAgain, ReplacesTheArgumentsOfEtcdWithAllThatItIsGiven) {
+    refused(try_up({"--set", "etcd_arguments=[--max-wals=6"}), usage, {"a list such as"});
+    up_and_down({"--set", "etcd_arguments=--max-wals=6"});
+    up_and_down({"--set", "etcd_arguments=--max-txn-ops=200", "--set",
+                 "etcd_arguments=[--max-wals=7, --max-snapshots=8]"});
+    EXPECT_EQ(setting("etcd_arguments"), "--max-txn-ops=200 --max-wals=7 --max-snapshots=8");
+}
+
+TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
+    up_and_down({});
+    if (run({"chown", "-R", "4711", dir}).status != 0) GTEST_SKIP() << "needs root";
+    for (std::vector<std::string> words : {std::vector<std::string>{"up", "--detach"},
+                                           {"scale", "1"},
+                                           {"upgrade", "--etcd", "etcd"},
+                                           {"certificates", "rotate"},
+                                           {"restore", "abort"},
+                                           {"migrate", "abort"}}) {
+        words.insert(words.end(), {"--dir", dir});
+        refused(quorate(words), usage, {"sudo -u '#4711'", "chown -R 0 " + dir.string()});
+    }
+    EXPECT_EQ(quorate({"certificates", "list", "--dir", dir}).status, 0);
+    EXPECT_EQ(run({"find", dir, "-user", "0"}).out, "");
+
+    // The owner finds a file of root.
+    ASSERT_EQ(::chown(local::Layout(dir).desired().c_str(), 0, 0), 0);
+    fs::copy_file(quorate_binary(), root / "quorate");
+    for (const fs::path& path : {root.path(), root / "quorate"})
+        ::chmod(path.c_str(), 0755);
+    refused(run({"setpriv", "--reuid=4711", root / "quorate", "up", "--detach", "--dir", dir}),
+            usage, {"desired.json", "sudo chown -R 4711 " + dir.string()});
+}
+
 TEST_F(BadInput, ADirectoryOfAnotherProgramIsRefused) {
     fs::create_directories(dir);
     std::ofstream(dir / "precious") << "x";
