@@ -1,6 +1,8 @@
-# What is installed on a Kubernetes cluster: the container image and the Helm chart.
+# What users install: the container image, the Helm chart and the other files of a release.
 test('image', python, args: [files('image_test.py'), source_root, quorate], depends: quorate,
   env: quiet, suite: 'deploy', timeout: 120)
 test('up', python, args: [files('up_test.py'), source_root], env: quiet, suite: 'deploy')
 test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
+test('release', python, args: [files('release_test.py'), source_root, quorate], depends: quorate,
+  env: quiet, suite: 'deploy', timeout: 600)

@@ -102,7 +102,7 @@ TEST_F(DeployedEtcd, MovesIntoTheEmbeddedOneByTheValuesAlone) {
         release_->must_kubectl({"get", "persistentvolumeclaim", claim});
 }
 
-// The way back of docs/kubernetes.md#from-the-separate-etcd.
+// The way back of docs/kubernetes/migrate.md.
 TEST_F(DeployedEtcd, ServesAgainWhenItsMigrationIsRolledBack) {
     const std::string stores = "controlPlane.backingStore.etcd.";
     await_all_ready();

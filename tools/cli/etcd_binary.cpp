@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "core/rules/etcd_versions.hpp"
+#include "tools/cli/own_program.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -95,13 +96,12 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
     std::error_code error;
     fs::path path;
     if (named.empty()) {
-        const auto found = in_path("etcd");
-        if (!found)
+        path = in_path("etcd").value_or(own_directory() / "etcd");
+        if (!fs::is_regular_file(path, error))
             return refused(
                 "there is no etcd in PATH; install the package etcd-server, or name one with "
                 "--etcd PATH",
                 "--etcd");
-        path = *found;
     } else {
         path = fs::absolute(named, error).lexically_normal();
     }

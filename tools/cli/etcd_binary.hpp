@@ -18,7 +18,7 @@ struct EtcdBinary {
 // The absolute path of a program in PATH, found as a shell finds it; nullopt: it is not in PATH.
 std::optional<std::filesystem::path> in_path(const std::string& name);
 
-// `named` is a path; empty: etcd from PATH.
+// `named` is a path; empty: etcd from PATH, or else the one that came with this program.
 Result<EtcdBinary> find_etcd(const std::string& named);
 
 }  // namespace quorate::cli

@@ -9,6 +9,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/cli/own_program.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -68,7 +69,7 @@ bool Drill::find_last(store::ObjectStore& store, const Lineage& cluster) {
 void Drill::begin(const std::string& snapshot, store::ObjectStore& store) {
     snapshot_ = snapshot;
     process::Spec spec;
-    spec.program = "/proc/self/exe";
+    spec.program = own_program();
     spec.arguments = {"snapshot", "verify", place_, snapshot};
     if (!etcd_.empty()) spec.arguments.insert(spec.arguments.end(), {"--etcd", etcd_});
     spec.environment = whole_environment();

@@ -12,6 +12,7 @@
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
+#include "tools/cli/own_program.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/pod.hpp"
 #include "tools/quorate/setup.hpp"
@@ -49,7 +50,7 @@ std::optional<host::BackupSpec> backup_of(const local::Layout& layout, Ordinal s
     backup.report = layout.log(self) / "backup.json";
     host::SideProgramSpec& program = backup.program;
     program.name = "backup";
-    program.program = "/proc/self/exe";
+    program.program = own_program();
     program.arguments = {"snapshot",    "follow",      choices.backup_store,
                          "--dir",       layout.root(), "--report",
                          backup.report, "--spool",     layout.spool()};

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "tools/cli/own_program.hpp"
 #include "tools/quorate/verbs.hpp"
 
 namespace quorate::cli {
@@ -20,9 +21,7 @@ Exit simulate(std::vector<std::string> words) {
     for (std::string& word : words)
         arguments.push_back(word.data());
     arguments.push_back(nullptr);
-    std::error_code error;
-    const auto beside =
-        std::filesystem::read_symlink("/proc/self/exe", error).replace_filename(simulator);
+    const auto beside = own_directory() / simulator;
     ::execv(beside.c_str(), arguments.data());
     if (errno == ENOENT) ::execvp(simulator, arguments.data());
     if (errno != ENOENT)

@@ -24,6 +24,7 @@
 #include "adapters/process/child.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/cli/own_program.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -56,7 +57,8 @@ std::string how_it_ended(int status) {
 }
 
 // In the child, between fork and exec: only async-signal-safe calls.
-[[noreturn]] void become_agent(char* const* arguments, int output, pid_t parent) {
+[[noreturn]] void become_agent(const char* program, char* const* arguments, int output,
+                               pid_t parent) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() != parent) ::_exit(1);
     ::setsid();  // only `up` gets Ctrl-C, and stops its agents
@@ -69,7 +71,7 @@ std::string how_it_ended(int status) {
     ::dup2(output, STDOUT_FILENO);
     ::dup2(output, STDERR_FILENO);
     ::syscall(SYS_close_range, 3U, ~0U, 4U /* CLOSE_RANGE_CLOEXEC */);
-    ::execv("/proc/self/exe", arguments);
+    ::execv(program, arguments);
     ::_exit(127);
 }
 
@@ -79,9 +81,10 @@ pid_t spawn_agent(std::vector<std::string> arguments, int output) {
     for (std::string& argument : arguments)
         pointers.push_back(argument.data());
     pointers.push_back(nullptr);
+    const std::filesystem::path program = own_program();
     const pid_t parent = ::getpid();
     const pid_t pid = ::_Fork();
-    if (pid == 0) become_agent(pointers.data(), output, parent);
+    if (pid == 0) become_agent(program.c_str(), pointers.data(), output, parent);
     return pid;
 }
 

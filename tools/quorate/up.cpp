@@ -499,7 +499,7 @@ void add_up(const Verb& program) {
     verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
         .show_default();
     verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
-    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
+    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: from PATH, else bundled");
     verb.add_option("--port-base", arguments->port_base, "first port of replica 0 (2379)");
     verb.add_option("--from", arguments->from.place,
                     "create the cluster from this snapshot store or snapshot file");

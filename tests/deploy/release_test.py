@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""The files that tools/release makes: the same bytes twice, and the archive and the package each run a cluster.
+
+usage: release_test.py ROOT QUORATE
+"""
+
+import concurrent.futures
+import os
+import pathlib
+import random
+import re
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from image_test import QUORATE, ROOT, built_etcd
+
+BUILD = QUORATE.resolve().parents[2]
+
+
+def run(*command, **options):
+    done = subprocess.run(command, capture_output=True, text=True, **options)
+    if done.returncode != 0:
+        raise AssertionError(f"{command}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def free_port_base():
+    """Below the range of outgoing connections."""
+    used = {int(port, 16) for port in re.findall(r":([0-9A-F]{4}) ", pathlib.Path("/proc/net/tcp").read_text())}
+    return random.choice([base for base in range(5000, 9000, 10) if used.isdisjoint(range(base, base + 10))])
+
+
+class Release(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.path = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+
+        def make(name, umask):
+            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, cls.path / name, umask=umask)
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(make, ("one", "two"), (0o022, 0o077)))
+
+    def setUp(self):
+        self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.tree = self.here / "with space"
+        self.tree.mkdir()
+
+    def file(self, pattern):
+        (found,) = (self.path / "one").glob(pattern)
+        return found
+
+    def unpack(self, pattern):
+        run("tar", "--extract", "--file", self.file(pattern), "--directory", self.tree, "--strip-components=1")
+
+    def run_cluster(self, program):
+        """With no etcd in PATH, until quorate has started itself as agent, backup and drill. Returns the agent's libraries."""
+        def quorate(*words):
+            return run(program, *words, cwd=self.here, env={"PATH": "/none"})
+
+        (self.here / "store").mkdir()
+        store = f"file://{self.here}/store"
+        quorate("up", "--detach", "--replicas", "1", "--port-base", str(free_port_base()), "--backup", store,
+                "--set", "backup_drill=7d")
+        self.addCleanup(quorate, "down")
+        quorate("wait", "--for", "steady", "--timeout", "2m")
+        deadline = time.monotonic() + 120
+        while "drill" not in quorate("snapshot", "list", store):
+            if time.monotonic() > deadline:
+                self.fail(quorate("status"))
+            time.sleep(0.2)
+        agent = (self.here / "quorate-data/cluster/agent-0.pid").read_text().split()[1]
+        mapped = pathlib.Path(f"/proc/{agent}/maps").read_text()
+        return set(map(pathlib.Path, re.findall(r" (/.*\.so[.\d]*)$", mapped, re.MULTILINE)))
+
+    def test_two_runs_give_the_same_bytes(self):
+        self.assertEqual(self.file("SHA256SUMS").read_text(), (self.path / "two/SHA256SUMS").read_text())
+
+    def test_packed_files_do_not_carry_the_time_of_the_run(self):
+        listed = run("dpkg-deb", "--contents", self.file("*.deb")) + run("tar", "-tvf", self.file("*.tgz"))
+        self.assertNotIn(time.strftime(" %Y-%m-%d "), listed)
+
+    def test_every_file_has_a_checksum(self):
+        checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.path / "one")
+        self.assertCountEqual([*re.findall(r"(.*): ", checked), "SHA256SUMS"], os.listdir(self.path / "one"))
+
+    def test_the_readme_names_every_file(self):
+        architecture = run("dpkg", "--print-architecture").strip()
+        for name in os.listdir(self.path / "one"):
+            self.assertIn(name.replace(architecture, "amd64"), (ROOT / "README.md").read_text())
+
+    def test_the_archive_runs_a_cluster_without_libraries_of_the_system(self):
+        self.unpack("quorate-*-linux-*.tar.gz")
+        libraries = self.run_cluster(self.tree / "bin/quorate")
+        self.assertEqual({library.parent for library in libraries}, {self.tree / "lib"})
+
+    def test_the_package_runs_a_cluster(self):
+        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        libraries = self.run_cluster(self.tree / "usr/bin/quorate")
+        self.assertLessEqual(set(self.tree.glob("usr/lib/quorate/lib*")), libraries)
+        self.assertTrue((self.tree / "usr/lib/systemd/system/quorate@.service").is_file())
+
+    def test_the_package_depends_only_on_what_debian_12_and_13_both_have(self):
+        depends = run("dpkg-deb", "--field", self.file("*.deb"), "Depends")
+        self.assertCountEqual([one.split()[0] for one in depends.split(",")],
+                              ["libbz2-1.0", "libc6", "libcurl4", "libgcc-s1", "liblz4-1", "libmariadb3", "libpq5",
+                               "libsnappy1v5", "libssl3", "libstdc++6", "libzstd1", "zlib1g"],
+                              "run tools/try-release for both before you change this list")
+
+    def test_the_plugin_works_through_a_link(self):
+        self.unpack("kubectl-quorate-*.tar.gz")
+        (self.here / "kubectl-quorate").symlink_to(self.tree / "bin/kubectl-quorate")
+        self.assertIn("Usage: kubectl quorate", run(self.here / "kubectl-quorate", "--help"))
+
+    def test_the_chart_is_complete(self):
+        self.unpack("*.tgz")
+        run("diff", "--recursive", ROOT / "deploy/chart", self.tree)
+
+    def test_bad_input_gets_one_line_and_changes_nothing(self):
+        for build, out in ((BUILD, self.here), (self.tree, self.here / "new"), (BUILD, self.here / "no/parent")):
+            done = subprocess.run([ROOT / "tools/release", "--build", build, out], capture_output=True, text=True)
+            self.assertEqual((done.returncode, len(done.stderr.splitlines())), (1, 1), done.stderr)
+            self.assertEqual(list(self.here.iterdir()), [self.tree])
+
+
+if __name__ == "__main__":
+    ETCD = built_etcd()
+    if ETCD is None:
+        print("no etcd with its tools is built here; tools/etcd-versions 3.6 builds one")
+        sys.exit(77)
+    unittest.main(argv=sys.argv[:1])
