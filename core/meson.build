@@ -28,7 +28,7 @@ core_lifecycles = static_library('core_lifecycles',
   include_directories: root, link_with: core_rules, dependencies: boost,
   cpp_pch: gcc ? 'lifecycles/precompiled.hpp' : [],
   cpp_args: ['-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])
-core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp',
+core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, cpp_args: '-fno-exceptions')
 
 subdir('wire')

@@ -19,6 +19,7 @@
 #include "adapters/disk/volume.hpp"
 #include "adapters/host/conditions_of.hpp"
 #include "adapters/host/etcd_arguments.hpp"
+#include "adapters/host/findings.hpp"
 #include "adapters/host/journaling.hpp"
 #include "adapters/host/members.hpp"
 #include "adapters/host/notices_of.hpp"
@@ -398,8 +399,18 @@ class Agent {
             if (backup_) backup_->read_state();
             publish();  // indexes change without events; this shows them to people
             leave_unheard();
+            announce();
             await_jump();
         });
+    }
+
+    void announce() {
+        const auto findings = findings_of(diagnosis_of(engine_.state(), latest()));
+        const Prompt prompt = prompt_of(settings_, config_.places.volume.parent_path());
+        for (Notice& notice : announcer_.news(findings, prompt, clock_.now())) {
+            log_->line(log::Level::warning, notice.text);
+            if (notices_) notices_->report(std::move(notice));
+        }
     }
 
     // After etcd has ended, the agent only has to write etcd's last position to the record. If it
@@ -537,6 +548,7 @@ class Agent {
     std::vector<Observation> waiting_;
     std::optional<Desired> desired_;
     std::optional<RecordSeen> posted_record_;
+    Announcer announcer_;
     std::string complained_;
     std::string last_step_;  // step_in()
     // Since boot: when another agent last reported, or when no report was expected.

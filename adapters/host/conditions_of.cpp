@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "adapters/host/findings.hpp"
 #include "adapters/host/unresolved.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
@@ -103,10 +104,11 @@ Condition quorum(const State& state, const Latest& latest) {
     if (!facts.record || facts.record->stage != RecordStage::formed)
         return {"Quorum", Status::unknown, "NotFormed", "there is no cluster yet"};
     const std::string step = unresolved_step(facts, latest);
-    for (const Parked& why : parked_causes(state))
-        if (why.by == ParkedBy::quorum)
-            return {"Quorum", Status::no, "Parked",
-                    with_next_step(why.reason, step.empty() ? why.next_step : step)};
+    if (state.cluster.phase == ClusterPhase::parked)
+        for (const Finding& one : findings_of(diagnosis_of(state, latest)))
+            if (one.topic == Topic::quorum || one.topic == Topic::outage)
+                return {"Quorum", Status::no, "Parked",
+                        one_line_of(one, prompt_of(facts.settings))};
     if (state.cluster.phase == ClusterPhase::quorum_lost)
         return {"Quorum", Status::no, "QuorumLost",
                 with_next_step(list == nullptr ? "no voter serves" : voters, step)};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "adapters/host/findings.hpp"
 #include "adapters/host/unresolved.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
@@ -241,6 +242,7 @@ Json view_json(const State& state, const StatusExtras& extras) {
                                      state.cluster.phase == ClusterPhase::parked},
                  {"repair", phase_word(Machine::membership_change, state.change.phase)},
                  {"parked", parked_json(state, extras)},
+                 {"diagnosis", diagnosis_json(diagnosis_of(state, extras.latest))},
                  {"last_decision", decision_json(extras.last_decision)},
                  {"voters", 0},
                  {"learners", 0},

@@ -183,26 +183,26 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<ClusterState> rules[] = {
     // id  while        when                             do               then         because
-    {C12,  following,   quorum_is_lost,                  enter,           quorum_lost, "no member has served within the time limit; quorum is lost"},
+    {C12,  following,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
     {C01,  following,   has_authority,                   enter,           steady,      "has authority over the membership now"},
 
-    {C13,  steady,      quorum_is_lost,                  enter,           quorum_lost, "no member has served within the time limit; quorum is lost"},
+    {C13,  steady,      quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
     {C08,  steady,      authority_is_gone,               enter,           following,   "no longer has authority"},
     {C02,  steady,      replica_is_missing,              enter,           growing,     "adds one replica"},
     {C03,  steady,      replica_is_surplus,              enter,           shrinking,   "removes one replica"},
     {C04,  steady,      member_is_lost,                  enter,           repairing,   "removes one member that is lost, or that only the record still names"},
 
-    {C14,  growing,     quorum_is_lost,                  enter,           quorum_lost, "no member has served within the time limit; quorum is lost"},
+    {C14,  growing,     quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
     {C09,  growing,     authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
     {wait, growing,     change_or_list_is_awaited},
     {C05,  growing,     no_such_change_is_next,          enter,           steady,      "no replica is to be added now"},
 
-    {C15,  shrinking,   quorum_is_lost,                  enter,           quorum_lost, "no member has served within the time limit; quorum is lost"},
+    {C15,  shrinking,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
     {C10,  shrinking,   authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
     {wait, shrinking,   change_or_list_is_awaited},
     {C06,  shrinking,   no_such_change_is_next,          enter,           steady,      "no replica is to be removed now"},
 
-    {C16,  repairing,   quorum_is_lost,                  enter,           quorum_lost, "no member has served within the time limit; quorum is lost"},
+    {C16,  repairing,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
     {C11,  repairing,   authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
     {wait, repairing,   change_or_list_is_awaited},
     {C07,  repairing,   no_such_change_is_next,          enter,           steady,      "no lost member is to be removed now"},

@@ -3,6 +3,7 @@
 // cluster never appears.
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <optional>
 
 #include "adapters/local/file_lock.hpp"
@@ -102,12 +103,36 @@ TEST_F(QuorumLoss, NothingIsForcedWhileTheLostReplicaMayReturn) {
     });
     ASSERT_TRUE(locks[0] && locks[1]);
     cluster().await("parked");
+    const nlohmann::json last = cluster().status()["problems"].back();
+    EXPECT_EQ(last.value("step", "").rfind("start or reconnect replicas 1, 2", 0), 0U) << last;
     locks[0].reset();
     locks[1].reset();
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_ids(3), ids);
     EXPECT_EQ(cluster().record().epoch, Epoch{1});
     EXPECT_TRUE(writer().goes_on());
+}
+
+TEST_F(LongQuorumLoss, NoRebuildIsOfferedWhileMembersOnlyHang) {
+    form();
+    stop_writing_and_settle(3);
+    const pid_t hanging[] = {cluster().etcd_pid(1), cluster().etcd_pid(2)};
+    for (const pid_t etcd : hanging)
+        ASSERT_TRUE(etcd != 0 && ::kill(etcd, SIGSTOP) == 0);
+    cluster().await("the finding in the agent's log", [&] {
+        return text_of(cluster().layout().agent_log(Ordinal{0})).find("a quorum is intact") !=
+               std::string::npos;
+    });
+    for (const std::string& text :
+         {cluster().command({"status"}).out,
+          cluster().command({"wait", "--for", "steady", "--timeout", "1s"}).err}) {
+        EXPECT_NE(text.find("a quorum is intact"), std::string::npos) << text;
+        EXPECT_EQ(text.find("recover"), std::string::npos) << text;
+    }
+    for (const pid_t etcd : hanging)
+        ::kill(etcd, SIGCONT);
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().record().epoch, Epoch{1});
 }
 
 TEST_F(QuorumLoss, TwoWipedWhileTheThirdIsDownFormNoEmptyCluster) {

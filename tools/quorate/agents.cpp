@@ -12,6 +12,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/merge.hpp"
+#include "tools/quorate/render.hpp"
 #include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
@@ -123,6 +124,9 @@ Json cluster_status(const local::Layout& layout) {
             known.agents.push_back(Ordinal{i});
     Json status = merge(known, ask_status(layout));
     complete_next_step(status["parked"], layout);
+    spell_steps(status["problems"], "", in_dir(layout));
+    for (Json& problem : status["problems"])
+        if (problem["command"].empty()) complete_next_step(problem, layout);
     return status;
 }
 

@@ -10,12 +10,14 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/render.hpp"
 #include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-Exit did_not_come(const Awaited& awaited, const nlohmann::json& status, Span timeout) {
+Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::json& status,
+                  Span timeout) {
     std::string line = "not " + awaited.state;
     if (awaited.replicas) line += " with " + std::to_string(*awaited.replicas) + " replicas";
     line += " after " + host::to_text(timeout) + ": phase is " + plain_text(status["phase"]) +
@@ -24,10 +26,12 @@ Exit did_not_come(const Awaited& awaited, const nlohmann::json& status, Span tim
     for (const auto& member : status["members"])
         if (member["ready"] == true) line += " " + plain_text(member["ordinal"]);
     if (line.size() == before) line += " none";
-    const auto& parked = status["parked"];
-    if (parked.is_null()) return fail(Exit::timed_out, line + "; see quorate status and explain");
-    return fail(Exit::refused, line + "; parked: " + plain_text(parked["reason"]) +
-                                   "; next step: " + plain_text(parked["next_step"]));
+    const Exit exit = fail(status["parked"].is_null() ? Exit::timed_out : Exit::refused, line);
+    nlohmann::json problems = status["problems"];
+    if (const auto& cluster = target.cluster())
+        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
+    std::cerr << render_problems(problems, Colour::none);
+    return exit;
 }
 
 }  // namespace
@@ -36,6 +40,8 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
     if (awaited.replicas && status["desired"] != *awaited.replicas) return false;
     // A cluster that is parked because it lost its quorum counts too.
     if (awaited.state == "quorum-lost") return status["quorum_lost"] == true;
+    // One parked replica counts, although the cluster is only degraded.
+    if (awaited.state == "parked") return !status["parked"].is_null();
     if (awaited.state == "paused") return status["phase"] == "paused" && status["members"].empty();
     return status["phase"] == awaited.state;
 }
@@ -59,7 +65,7 @@ Exit await(Target& target, const Awaited& awaited, Span timeout) {
                 home->root().string() + ": nothing runs here any more; start it with quorate up");
         // An API server that fails for a moment does not end the wait.
         if (Clock::now() >= deadline)
-            return status ? did_not_come(awaited, *status, timeout)
+            return status ? did_not_come(target, awaited, *status, timeout)
                           : target.print_failure(status.error());
         // A short wait must not end a whole period late.
         const auto pause =

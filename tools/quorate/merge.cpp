@@ -4,19 +4,23 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <tuple>
+
+#include "adapters/host/findings.hpp"
 
 namespace quorate::cli {
 namespace {
 
 using Json = nlohmann::json;
 
-// The view to take values from that cannot be merged: that of a member that serves, then the one
-// with the newest record, then that of the lowest ordinal.
+// The view to take values from that cannot be merged: that of a member that serves, then one that
+// has a quorum in sight, then the one with the newest record, then that of the lowest ordinal.
 const Json* best_view(const std::vector<Json>& answers) {
     const Json* best = nullptr;
     const auto rank = [](const Json& answer) {
-        return std::pair(answer["self"]["ready"].get<bool>(),
-                         answer["view"]["record_revision"].get<std::uint64_t>());
+        return std::tuple(answer["self"]["ready"].get<bool>(),
+                          answer["view"]["quorum_lost"] != true,
+                          answer["view"]["record_revision"].get<std::uint64_t>());
     };
     for (const Json& answer : answers)
         if (best == nullptr || rank(*best) < rank(answer)) best = &answer;
@@ -63,14 +67,79 @@ int urgency(const Json& view) {
     return view["quorum_lost"] == true ? 0 : 2;
 }
 
-Json first_parked(const std::vector<Json>& answers) {
+// Members that serve overrule an agent that reaches none of them.
+Json first_parked(const std::vector<Json>& answers, bool serving) {
     const Json* first = nullptr;
     for (const Json& answer : answers) {
         const Json& view = answer["view"];
-        if (view["parked"].is_null()) continue;
+        if (view["parked"].is_null() || (serving && urgency(view) == 0)) continue;
         if (first == nullptr || urgency(*first) < urgency(view)) first = &view;
     }
     return first == nullptr ? Json() : (*first)["parked"];
+}
+
+Diagnosis diagnosis_from(const Json& answer) {
+    const Ordinal self{answer["self"]["ordinal"].get<std::uint32_t>()};
+    const Json& view = answer["view"];
+    if (view.contains("diagnosis")) return host::diagnosis_in(view["diagnosis"], self);
+    // An agent of an older release reports only why it is parked.
+    const Json& parked = view["parked"];
+    if (parked.is_null()) return {self};
+    return {self,
+            {{urgency(view) == 0 ? Topic::quorum : Topic::parked,
+              host::finding_in(parked).replica,
+              {},
+              parked.value("reason", ""),
+              "waits for a person",
+              parked.value("next_step", "")}}};
+}
+
+std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
+                                   const std::vector<Json>& answers, bool serving) {
+    std::vector<Ordinal> expected;
+    for (std::uint32_t i = 0; i < desired; ++i)
+        expected.push_back({i});
+    for (const Ordinal agent : known.agents)
+        if (agent.value >= desired) expected.push_back(agent);
+    std::vector<Diagnosis> all;
+    for (const Json& answer : answers)
+        all.push_back(diagnosis_from(answer));
+    std::vector<Finding> findings = findings_of(all, expected, serving);
+    // The causes that an agent knows from outside its core replace the symptoms of its replica.
+    for (const Json& answer : answers) {
+        const Json causes = answer["self"].value("problems", Json::array());
+        if (causes.empty()) continue;
+        const Ordinal self{answer["self"]["ordinal"].get<std::uint32_t>()};
+        std::erase_if(findings, [&](const Finding& one) {
+            return one.replica == self && one.topic == Topic::replica;
+        });
+        for (const Json& cause : causes) {
+            const auto at = std::find_if(findings.begin(), findings.end(), [](const Finding& one) {
+                return one.topic > Topic::replica;
+            });
+            findings.insert(at, host::finding_in(cause))->replica = self;
+        }
+    }
+    return findings;
+}
+
+Json problems_json(const std::vector<Finding>& findings) {
+    Json problems = Json::array();
+    for (const Finding& one : findings)
+        problems.push_back(host::finding_json(one));
+    return problems;
+}
+
+// A single agent offers a rebuild without knowing what the other volumes hold.
+void reconsider_rebuild(Json& parked, const std::vector<Finding>& findings) {
+    if (parked.is_null() || !parked["replica"].is_null() ||
+        parked.value("command", Json()) != Json{"quorate", "recover", "plan"})
+        return;
+    for (const Finding& one : findings)
+        if (one.topic == Topic::outage || one.topic == Topic::quorum)
+            parked.update({{"reason", one.what},
+                           {"next_step", host::next_step_of(one, {})},
+                           {"command", one.command}});
 }
 
 bool any_ready(const Json& members) {
@@ -108,7 +177,8 @@ bool is_steady(const Known& known, std::uint32_t desired, const Json& view, cons
 
 std::string phase_of(const Known& known, std::uint32_t desired, const Json& view,
                      const Json& members, const Json& parked, const std::vector<Json>& answers) {
-    if (!parked.is_null()) return "parked";
+    if (!parked.is_null())
+        return !parked["replica"].is_null() && any_ready(members) ? "degraded" : "parked";
     if (desired == 0) return "paused";
     if (any_says(answers, "rebuilding")) return "rebuilding";
     if (view["quorum_lost"] == true && !any_ready(members)) return "quorum-lost";
@@ -133,6 +203,7 @@ Json status_of_files(const Known& known) {
             {"members", Json::array()},
             {"other_members", Json::array()},
             {"parked", nullptr},
+            {"problems", problems_json(findings_from(known, known.desired.value_or(0), {}, false))},
             {"quorum_lost", false},
             {"backup", nullptr},
             {"last_decision", nullptr}};
@@ -190,10 +261,12 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     const Json* view = best_view(answers);
     if (view == nullptr) return status_of_files(known);
     const Json members = members_of(*view, answers);
-    const Json parked = first_parked(answers);
+    Json parked = first_parked(answers, any_ready(members));
     // The file decides: an agent may not have read its last change yet.
     const Json desired = known.desired ? Json(*known.desired) : (*view)["desired"];
     const std::uint32_t number = desired.is_null() ? 0 : desired.get<std::uint32_t>();
+    const std::vector<Finding> findings = findings_from(known, number, answers, any_ready(members));
+    reconsider_rebuild(parked, findings);
     const bool lost = std::any_of(answers.begin(), answers.end(), [](const Json& answer) {
         return answer["view"]["quorum_lost"] == true;
     });
@@ -207,6 +280,7 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
             // An agent of an older release does not report them.
             {"other_members", view->value("other_members", Json::array())},
             {"parked", parked},
+            {"problems", problems_json(findings)},
             {"quorum_lost", lost && !any_ready(members)},
             {"backup", backup_of(answers)},
             {"last_decision", last_decision(answers)}};

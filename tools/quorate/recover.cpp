@@ -53,6 +53,13 @@ Exit plan(const RecoverArguments& arguments) {
     for (const Reply& one : replies) {
         Json plan = json_in(one.said.value_or(""));
         if (!plan.contains("survivors")) continue;
+        // An agent that is cut off makes a plan although the other members serve.
+        if (status)
+            for (const Json& member : (*status)["members"])
+                if (member["ready"] == true)
+                    return fail(Exit::refused, text_in(member, "name") +
+                                                   " serves, so quorum is not lost; see " +
+                                                   target->command("status"));
         plan["set_aside"] = former;
         if (!printed(arguments, plan))
             std::cout << render_recovery(plan, target->command("recover apply")) << std::flush;

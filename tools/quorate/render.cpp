@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/host/findings.hpp"
+#include "core/rules/quorum.hpp"
 #include "tools/quorate/json_text.hpp"
 
 namespace quorate::cli {
@@ -61,6 +63,25 @@ std::string list_of(const Json& ordinals) {
 }
 
 }  // namespace
+
+void spell_steps(Json& problems, const std::string& statefulset, const std::string& flags) {
+    for (Json& problem : problems)
+        problem["next_step"] = host::next_step_of(host::finding_in(problem), {statefulset, flags});
+}
+
+std::string render_problems(const Json& problems, Colour colour) {
+    std::string text;
+    for (const Json& problem : problems) {
+        const Finding one = host::finding_in(problem);
+        text += "\n" +
+                painted(host::headline_of(one), one.topic == Topic::work ? "33" : "31", colour) +
+                "\n";
+        if (!one.doing.empty()) text += "  Quorate: " + one.doing + "\n";
+        const std::string step = problem.value("next_step", host::next_step_of(one, {}));
+        if (!step.empty()) text += "  next step: " + step + "\n";
+    }
+    return text;
+}
 
 std::string render_unresolved(const Json& members) {
     std::string names;
@@ -206,6 +227,9 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
     text += render_set_aside(plan.value("set_aside", Json::array())) + "\n";
     if (const std::string blocked = plan.value("blocked_by", ""); !blocked.empty())
         return text + "It cannot be carried out yet: " + blocked + "\n";
+    const std::size_t survivors = plan["survivors"].size();
+    if (survivors >= quorum(survivors + plan["gone"].size() + plan["silent"].size()))
+        text += "The volumes of a quorum are there. Do not rebuild unless status advises it.\n";
     return text + "If a silent replica can be brought back, do that instead of a rebuild.\n" +
            "To rebuild the cluster from replica " + text_in(plan["survivors"][0], "ordinal") +
            ":\n  " + apply + " --token " + text_in(plan, "token") + "\n";
@@ -234,11 +258,10 @@ std::string render_status(const Json& status, Colour colour) {
     text += render_troubles(status["members"]);
     text += render_set_aside(status["members"]);
     text += render_backup(status.value("backup", Json()));
-    if (const Json& parked = status["parked"]; !parked.is_null()) {
-        text += painted("parked: " + text_in(parked, "reason"), "31", colour) + "\n";
-        text += "next step: " + text_in(parked, "next_step") + "\n";
-    }
-    return text;
+    if (const Json last = status.value("last_decision", Json()); !last.is_null())
+        text += "last decision: replica " + text_in(last, "replica") + " #" +
+                text_in(last, "event") + "  " + text_in(last, "reason") + "\n";
+    return text + render_problems(status.value("problems", Json::array()), colour);
 }
 
 std::string render_time(Instant at) {

@@ -11,7 +11,15 @@ namespace quorate::cli {
 
 enum class Colour { none, ansi };
 
-// A table with a heading and one line for each member.
+// Adds `next_step` to each of the problems: its step and its command, as typed with these flags,
+// and through kubectl if a StatefulSet is named.
+void spell_steps(nlohmann::json& problems, const std::string& statefulset,
+                 const std::string& flags);
+
+// A paragraph for each problem. The last one ends with the step to take first.
+std::string render_problems(const nlohmann::json& problems, Colour colour);
+
+// A heading, a table with one line for each member, the last decision, and then the problems.
 std::string render_status(const nlohmann::json& status, Colour colour);
 
 // "14:03:07.120 replica 1 #412 R12: volume is set aside ...": one line.

@@ -60,10 +60,6 @@ Exit status(const StatusArguments& arguments) {
         return Exit::ok;
     }
     std::cout << render_status(status, Colour::none) << render(interrupted);
-    const nlohmann::json& last = status["last_decision"];
-    if (!last.is_null())
-        std::cout << "last decision: replica " << json_line(last["replica"]) << " #"
-                  << json_line(last["event"]) << "  " << last["reason"].get<std::string>() << "\n";
     std::cout << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = local::read_desired(layout.desired()); !desired)

@@ -131,7 +131,8 @@ TEST(Conditions, AQuorumThatIsNotFoundWithoutDnsIsNotToBeGivenUp) {
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "run: quorate recover plan";
     EXPECT_EQ(seen["Quorum"].message,
-              "quorum is lost; next step: fix DNS first: replica 1 cannot look up q-0, q-2");
+              "cluster: no serving member can be reached; Quorate: waits for a person; next step: "
+              "fix DNS first: replica 1 cannot look up q-0, q-2");
 }
 
 TEST(Conditions, OneOnItsWaySaysItsLastStepAsExplainDoes) {
@@ -186,8 +187,10 @@ TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "recover plan";
-    EXPECT_EQ(seen["Quorum"],
-              quorum(Status::no, "Parked", "quorum is lost; next step: recover plan"));
+    EXPECT_EQ(
+        seen["Quorum"],
+        quorum(Status::no, "Parked",
+               "cluster: quorum is lost; Quorate: waits for a person; next step: recover plan"));
 }
 
 TEST(Conditions, BeforeThereIsAClusterItsQuorumIsUnknown) {

@@ -172,14 +172,16 @@ std::string render_verdict(const Json& picture, const Spoken& spoken) {
                 ", record " + text_in(status, "record_revision") + "\n";
     text += render_unresolved(members);
     text += in_kubectls_words(render_troubles(members), spoken);
-    if (const Json& parked = status["parked"]; !parked.is_null())
-        text += "parked: " + in_kubectls_words(text_in(parked, "reason"), spoken) +
-                "\nnext step: " + text_in(parked, "next_step") + "\n";
     for (const Json& pod : picture["pods"])
         if (pod["answers"] == false)
             text += pod["name"].get<std::string>() +
                     " does not answer: " + text_in(pod, "silent_because") + "\n";
-    return text;
+    Json problems = Json::array();
+    // Kubernetes knows better why an agent does not answer.
+    for (const Json& problem : status["problems"])
+        if (problem.value("topic", "") != "agent") problems.push_back(problem);
+    spell_steps(problems, spoken.name, spoken.flags);
+    return text + in_kubectls_words(render_problems(problems, Colour::none), spoken);
 }
 
 }  // namespace quorate::cli::kubectl

@@ -1,0 +1,442 @@
+#include "core/findings.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/explain.hpp"
+#include "core/facts/evidence.hpp"
+#include "core/parked.hpp"
+#include "core/rules/intent.hpp"
+#include "core/rules/quorum.hpp"
+#include "core/rules/readiness.hpp"
+
+namespace quorate {
+namespace {
+
+using std::to_string;
+using Words = std::vector<std::string>;
+
+constexpr const char* waits_for_a_person = "waits for a person";
+
+Words verb_for(const char* verb, Ordinal replica) {
+    return {"quorate", verb, "--replica", to_string(replica.value)};
+}
+
+bool has(const std::vector<Ordinal>& replicas, Ordinal replica) {
+    return std::find(replicas.begin(), replicas.end(), replica) != replicas.end();
+}
+
+// "replica 1", "replicas 0, 2"
+std::string named(std::vector<Ordinal> replicas) {
+    std::sort(replicas.begin(), replicas.end());
+    std::string text;
+    for (const Ordinal replica : replicas)
+        text += (text.empty() ? "" : ", ") + to_string(replica.value);
+    return (replicas.size() == 1 ? "replica " : "replicas ") + text;
+}
+
+MemberStatus last_answer(const Facts& facts, Ordinal replica) {
+    const ProbeFact* probe = facts.probes.find(replica);
+    return probe == nullptr ? MemberStatus{} : probe->status;
+}
+
+Instant quiet_since(const Facts& facts, Ordinal replica) {
+    const ProbeFact* probe = facts.probes.find(replica);
+    return probe == nullptr || healthy(probe->status) ? Instant{} : probe->quiet_since;
+}
+
+Finding work(std::optional<Ordinal> replica, Instant since, std::string what, std::string doing) {
+    return {Topic::work,
+            replica,
+            since,
+            std::move(what),
+            std::move(doing),
+            "wait; if it takes long, read the agents' decisions",
+            {"quorate", "explain"}};
+}
+
+Finding of_parked(const State& state, const Parked& why) {
+    Finding found{Topic::parked,      why.replica,   {},           why.reason,
+                  waits_for_a_person, why.next_step, why.command()};
+    if (!found.command.empty()) found.step.resize(found.step.find("run: ") + 3);
+    if (why.replica) found.since = quiet_since(state.facts, *why.replica);
+    if (why.by == ParkedBy::content) found.since = state.alarm.since;
+    if (why.by == ParkedBy::space) found.since = state.space.since;
+    if (why.next_step == quorum_is_needed_step) found.topic = Topic::unusable;
+    if (why.by == ParkedBy::quorum) {
+        found.topic = Topic::quorum;
+        found.since = state.facts.none_serves_since.value_or(state.cluster.since);
+    }
+    return found;
+}
+
+std::optional<VoterVolumes> voter_volumes(const State& state) {
+    const Facts& facts = state.facts;
+    const auto plan = recovery_plan(state);
+    // The members of a copy never start, however many volumes it has.
+    if (!plan || !facts.desired || is_copy(facts)) return std::nullopt;
+    VoterVolumes volumes{{}, plan->silent, plan->gone, 0, facts.desired->replicas};
+    for (const Survivor& survivor : plan->survivors)
+        volumes.intact.push_back(survivor.ordinal);
+    std::size_t voters = volumes.intact.size() + volumes.silent.size() + volumes.lost.size();
+    // The record knows neither which members are learners nor what a person added or removed.
+    if (const MemberList* list = newest_list(facts)) {
+        voters = voters_of(*list).size();
+        const auto has_no_vote = [&](Ordinal replica) {
+            return std::none_of(list->members.begin(), list->members.end(), [&](const auto& one) {
+                return !one.learner && ordinal_of(facts, one) == replica;
+            });
+        };
+        std::erase_if(volumes.intact, has_no_vote);
+        std::erase_if(volumes.silent, has_no_vote);
+    }
+    volumes.needed = static_cast<std::uint32_t>(quorum(voters));
+    return volumes;
+}
+
+// A rebuild may lose acknowledged writes, so it is offered only when too few volumes are left.
+Finding weighed(Finding offer, const VoterVolumes& volumes) {
+    std::vector<Ordinal> left = volumes.intact;
+    left.insert(left.end(), volumes.silent.begin(), volumes.silent.end());
+    if (left.size() < volumes.needed) {
+        if (!volumes.lost.empty()) offer.what += "; no usable data on " + named(volumes.lost);
+        return offer;
+    }
+    Finding found{Topic::outage,
+                  {},
+                  offer.since,
+                  "no serving member can be reached",
+                  "keeps all data and waits for a quorum",
+                  ""};
+    if (volumes.intact.size() >= volumes.needed) {
+        found.what += ", but the data of a quorum is intact on " + named(volumes.intact);
+        found.step = "check that etcd stays up and that the replicas reach each other";
+        found.command = verb_for("log", volumes.intact.front());
+        return found;
+    }
+    std::erase_if(left, [&](Ordinal replica) { return replica.value < volumes.desired; });
+    if (!left.empty()) {
+        found.topic = Topic::quorum;
+        found.what += "; scaled away, but still needed for a quorum: " + named(left);
+        found.step = "scale up until the cluster is steady, and only then down again";
+        found.command = {"quorate", "scale",
+                         to_string(std::max_element(left.begin(), left.end())->value + 1)};
+        return found;
+    }
+    found.what += ", and there is no report from " + named(volumes.silent);
+    found.step = "start or reconnect " + named(volumes.silent) +
+                 "; `quorate recover plan` is only for volumes that are lost for good";
+    return found;
+}
+
+std::string catching_up(const Facts& facts) {
+    const LogIndex applied = last_answer(facts, facts.settings.self).applied;
+    LogIndex goal = applied;
+    for (const auto& [ordinal, probe] : facts.probes)
+        goal = std::max(goal, probe.status.index);
+    return "promotes it when it has caught up: at entry " + to_string(applied.value) + " of " +
+           to_string(goal.value);
+}
+
+std::optional<Finding> of_own_etcd(const State& state) {
+    const Facts& facts = state.facts;
+    const Ordinal self = facts.settings.self;
+    const MemberStatus own = last_answer(facts, self);
+    const auto trouble = [&](std::string what, std::string doing) {
+        return Finding{Topic::replica,           self,
+                       quiet_since(facts, self), std::move(what),
+                       std::move(doing),         "look for the cause in etcd's log",
+                       verb_for("log", self)};
+    };
+    if (is_ready(state, own)) return std::nullopt;
+    if (state.process.failures > 0 && facts.last_exit && !(facts.etcd_running && own.answers)) {
+        ChildExit exit = *facts.last_exit;
+        // A process that is killed has no time to log why.
+        if (exit.exit_class == ExitClass::killed) exit.last_line.clear();
+        return trouble(explain(Observation{EtcdExited{exit}}),
+                       "starts etcd again, attempt " + to_string(state.process.failures));
+    }
+    if (!facts.etcd_running)
+        return work(self, quiet_since(facts, self), "etcd does not run",
+                    wants_etcd(state) ? "starts it" : "checks the volume first");
+    if (own.learner) return work(self, {}, "its member is a learner", catching_up(facts));
+    if (own.serves)
+        return work(self, {}, "its content may differ from that of the other members",
+                    "compares the members and replaces one that differs");
+    if (!own.answers) {
+        Finding found = trouble("etcd runs but does not answer", "waits for it");
+        // An etcd that starts answers only once it has found a quorum.
+        if (!some_member_serves(facts)) found.topic = Topic::member;
+        return found;
+    }
+    // Without a quorum no member serves, and that has a finding of its own.
+    if (!some_member_serves(facts)) return std::nullopt;
+    return trouble("etcd answers, but linearizable reads do not complete",
+                   "waits for it to reach the leader");
+}
+
+std::optional<Finding> of_own_replica(const State& state) {
+    const Facts& facts = state.facts;
+    const Ordinal self = facts.settings.self;
+    const auto busy = [&](const std::string& what, const char* doing) {
+        const std::string& why = state.replica.reason;
+        return work(self, quiet_since(facts, self), why.empty() ? what : what + " (" + why + ")",
+                    doing);
+    };
+    if (departing(facts))
+        return work(self, {}, "it is no longer desired", "removes its member and stops it");
+    if (!facts.etcd_running && (!facts.record_known || !facts.desired || facts.record_unwritten))
+        return Finding{Topic::replica,
+                       self,
+                       quiet_since(facts, self),
+                       "its agent cannot read or write the cluster record",
+                       "tries again",
+                       "check its access to the API server or to the cluster's directory",
+                       verb_for("explain", self)};
+    if (state.cluster.phase == ClusterPhase::parked && !facts.etcd_running && facts.disk &&
+        facts.disk->last == LogPosition{})
+        return Finding{Topic::unusable,
+                       self,
+                       quiet_since(facts, self),
+                       "its volume holds no data",
+                       "adds it as a learner when a quorum serves",
+                       "if its volume is only not mounted, mount it"};
+    switch (state.replica.phase) {
+        case ReplicaPhase::examining:
+        case ReplicaPhase::claiming:
+            if (state.process.failures > 0) return of_own_etcd(state);
+            return busy("it does not serve yet", "checks its volume before etcd starts");
+        case ReplicaPhase::gathering:
+            return busy("there is no cluster yet",
+                        "founds one when the replicas have reported empty volumes");
+        case ReplicaPhase::serving:
+            return of_own_etcd(state);
+        case ReplicaPhase::setting_aside:
+            return busy("its data cannot be used", "sets the data aside");
+        case ReplicaPhase::awaiting_admission:
+            return busy("it has no data", some_member_serves(facts)
+                                              ? "adds it as a learner, one replica at a time"
+                                              : "adds it as a learner when a quorum serves");
+        case ReplicaPhase::idle:
+            return busy("etcd is stopped", "starts it when the pause or the rebuild is over");
+        case ReplicaPhase::leaving:
+            return busy("its agent was asked to stop", "keeps its data");
+        case ReplicaPhase::rebuilding:
+            return busy("the cluster is rebuilt from its volume",
+                        "step 2 of 3: makes it the only member; then the others join");
+        case ReplicaPhase::parked:
+            break;
+    }
+    return std::nullopt;
+}
+
+std::optional<Finding> of_member(const State& state, MemberId id, const MemberState& member) {
+    const Facts& facts = state.facts;
+    const Ordinal replica = member.ordinal;
+    if (replica == no_replica)
+        return Finding{Topic::member,
+                       {},
+                       member.since,
+                       "member " + hex(id) + " belongs to no replica",
+                       "removes it if it is a learner or never starts",
+                       "remove it unless you need it",
+                       {"etcdctl", "member", "remove", hex(id)}};
+    if (replica == facts.settings.self) return std::nullopt;
+    if (member.phase == MemberPhase::failed)
+        return Finding{Topic::member,
+                       replica,
+                       member.since,
+                       "its member is lost, or was silent for too long",
+                       "replaces it as soon as the quorum allows",
+                       "wait, or bring the replica back",
+                       {"quorate", "explain"}};
+    if (member.phase != MemberPhase::suspect) return std::nullopt;
+    if (last_answer(facts, replica).unresolved)
+        return Finding{Topic::member,      replica,  member.since, "its name does not resolve",
+                       "keeps its member", "fix DNS"};
+    return Finding{Topic::member,
+                   replica,
+                   member.since,
+                   "its member does not serve, as seen from " + named({facts.settings.self}),
+                   "replaces it after " + to_string(silence_limit(facts, replica).us / 1'000'000) +
+                       " s of silence",
+                   "wait, or look for the cause in etcd's log",
+                   verb_for("log", replica)};
+}
+
+std::optional<Finding> of_space(const State& state) {
+    const SpaceState& space = state.space;
+    const auto full = [&](std::string doing) {
+        return work({}, space.since, "the database is full, and etcd refuses writes",
+                    std::move(doing));
+    };
+    switch (space.phase) {
+        case SpacePhase::wanting:
+            return full("makes room as soon as all members serve");
+        case SpacePhase::compacting:
+            return full("makes room: compacts the history");
+        case SpacePhase::defragmenting: {
+            const std::size_t all = state.members.size();
+            return full("makes room: defragments member " +
+                        to_string(std::min(space.defragmented.size() + 1, all)) + " of " +
+                        to_string(all));
+        }
+        case SpacePhase::disarming:
+            return full("has made room and disarms the alarm");
+        case SpacePhase::enough:
+        case SpacePhase::parked:
+            break;
+    }
+    return std::nullopt;
+}
+
+std::optional<Finding> of_cluster(const State& state) {
+    const Facts& facts = state.facts;
+    if (!facts.record || !is_founded(*facts.record) || state.cluster.phase == ClusterPhase::parked)
+        return std::nullopt;
+    if (const auto& order = facts.record->rebuild)
+        return work(order->survivor, state.cluster.since, "the cluster is rebuilt from its volume",
+                    "step 1 of 3: stops the old members");
+    if (!some_member_serves(facts))
+        return Finding{Topic::outage,
+                       {},
+                       facts.none_serves_since.value_or(Instant{}),
+                       "no serving member can be reached",
+                       "keeps all data and waits for a quorum",
+                       "check that the replicas run and reach each other",
+                       verb_for("log", facts.settings.self)};
+    const ChangeState& change = state.change;
+    if (change.phase == ChangePhase::idle || change.ordinal == no_replica) return std::nullopt;
+    return work(change.ordinal, change.since, "its membership is changing",
+                change.phase < ChangePhase::adding ? "removes its member"
+                                                   : "adds it as a learner and promotes it");
+}
+
+bool is_about_quorum(const Finding& one) {
+    return one.topic == Topic::outage || one.topic == Topic::quorum;
+}
+
+bool has(const Diagnosis& diagnosis, Topic topic) {
+    return std::any_of(diagnosis.findings.begin(), diagnosis.findings.end(),
+                       [&](const Finding& one) { return one.topic == topic; });
+}
+
+// The record may list a volume that its own agent has refused since.
+void discount(VoterVolumes& volumes, const Diagnosis& by) {
+    if (has(by, Topic::unusable) &&
+        std::erase(volumes.intact, by.self) + std::erase(volumes.silent, by.self) > 0)
+        volumes.lost.push_back(by.self);
+}
+
+std::vector<Finding> by_topic(std::vector<Finding> findings) {
+    std::sort(findings.begin(), findings.end(), [](const Finding& a, const Finding& b) {
+        return std::tie(a.topic, a.replica, a.what) < std::tie(b.topic, b.replica, b.what);
+    });
+    return findings;
+}
+
+// One finding for all agents: the gravest.
+std::optional<Finding> of_quorum(const std::vector<Diagnosis>& all,
+                                 const std::vector<Ordinal>& answering) {
+    std::optional<Finding> gravest;
+    bool is_weighed = false;
+    for (const Diagnosis& diagnosis : all)
+        for (Finding one : diagnosis.findings) {
+            if (!is_about_quorum(one)) continue;
+            if (auto volumes = diagnosis.volumes) {
+                for (const Ordinal replica : std::exchange(volumes->intact, {}))
+                    (has(answering, replica) ? volumes->intact : volumes->silent)
+                        .push_back(replica);
+                for (const Diagnosis& other : all)
+                    discount(*volumes, other);
+                one = weighed(std::move(one), *volumes);
+            }
+            if (gravest && std::pair(one.topic, diagnosis.volumes.has_value()) <=
+                               std::pair(gravest->topic, is_weighed))
+                continue;
+            gravest = std::move(one);
+            is_weighed = diagnosis.volumes.has_value();
+        }
+    return gravest;
+}
+
+}  // namespace
+
+Diagnosis diagnose(const State& state) {
+    const Facts& facts = state.facts;
+    Diagnosis diagnosis{facts.settings.self};
+    const auto add = [&](std::optional<Finding> one) {
+        if (one) diagnosis.findings.push_back(std::move(*one));
+    };
+    bool is_parked = false;
+    for (const Parked& why : parked_causes(state)) {
+        add(of_parked(state, why));
+        is_parked = is_parked || why.replica;
+        if (why.by == ParkedBy::quorum && why.command() == Words{"quorate", "recover", "plan"})
+            diagnosis.volumes = voter_volumes(state);
+    }
+    if (facts.desired && facts.desired->replicas == 0) return diagnosis;
+    if (!is_parked) add(of_own_replica(state));
+    add(of_cluster(state));
+    // Every agent sees the alarm, but only the one that makes room knows how far that is.
+    if (state.space.phase != SpacePhase::wanting || leader_of(facts) == facts.settings.self)
+        add(of_space(state));
+    if (serves(facts, facts.settings.self))
+        for (const auto& [id, member] : state.members)
+            add(of_member(state, id, member));
+    return diagnosis;
+}
+
+std::vector<Finding> findings_of(const Diagnosis& own) {
+    std::vector<Finding> findings = own.findings;
+    if (auto volumes = own.volumes) {
+        discount(*volumes, own);
+        for (Finding& one : findings)
+            if (one.topic == Topic::quorum) one = weighed(std::move(one), *volumes);
+    }
+    return by_topic(std::move(findings));
+}
+
+std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
+                                 const std::vector<Ordinal>& expected, bool serving) {
+    std::vector<Finding> findings;
+    std::vector<Ordinal> answering;
+    // One finding for each replica is enough, unless a person has several things to do.
+    const auto add = [&](const Finding& one) {
+        if (std::none_of(findings.begin(), findings.end(), [&](const Finding& known) {
+                return known.replica == one.replica &&
+                       (known.what == one.what || (one.replica && one.topic <= Topic::replica));
+            }))
+            findings.push_back(one);
+    };
+    // What an agent reports about its own replica comes first.
+    for (const Diagnosis& diagnosis : all) {
+        answering.push_back(diagnosis.self);
+        for (const Finding& one : diagnosis.findings)
+            if (one.replica == diagnosis.self)
+                add(one);
+            else if (serving && is_about_quorum(one))
+                add({Topic::replica, diagnosis.self, one.since,
+                     "it is cut off: other members serve, but its agent reaches none of them",
+                     "serves without it", "check its network, DNS and certificates",
+                     verb_for("log", diagnosis.self)});
+    }
+    for (const Diagnosis& diagnosis : all)
+        for (const Finding& one : diagnosis.findings)
+            if (!is_about_quorum(one)) add(one);
+    for (const Ordinal replica : expected)
+        if (!has(answering, replica))
+            findings.push_back(
+                {Topic::agent,
+                 replica,
+                 {},
+                 "its agent does not answer",
+                 "waits for it",
+                 "if it does not come back, look for the cause in that agent's log"});
+    if (!serving)
+        if (auto one = of_quorum(all, answering)) findings.push_back(std::move(*one));
+    return by_topic(std::move(findings));
+}
+
+}  // namespace quorate

@@ -1,0 +1,124 @@
+// What `quorate status` would print in simulated lives: whenever a replica is not ready, a finding
+// names it, a cause and a step; and where a life ends parked, the printed commands help.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+
+#include "core/findings.hpp"
+#include "sim/run/run.hpp"
+#include "sim/world/world.hpp"
+#include "tests/support/environment.hpp"
+
+namespace quorate::sim {
+namespace {
+
+bool is_ready_in(const World& world, std::uint32_t o) {
+    return world.agents[o]->alive() && world.agents[o]->says_ready();
+}
+
+std::vector<Finding> findings_in(const World& world) {
+    std::vector<Diagnosis> all;
+    std::vector<Ordinal> expected;
+    bool serving = false;
+    for (std::uint8_t o = 0; o < World::size; ++o) {
+        if (o < world.store.desired.replicas) expected.push_back({o});
+        if (!world.runs(o) || world.agents[o]->frozen()) continue;
+        // A copy, because a state notes the instants that it is compared with.
+        const State state = world.agents[o]->state();
+        if (state.facts.settings.addresses.empty()) continue;
+        all.push_back(diagnose(state));
+        serving = serving || is_ready_in(world, o);
+    }
+    return findings_of(all, expected, serving);
+}
+
+std::string printed(const std::vector<Finding>& findings) {
+    std::string text;
+    for (const Finding& one : findings)
+        text += "\n" + (one.replica ? std::to_string(one.replica->value) : "all") + ": " +
+                one.what + " => " + one.step;
+    return text;
+}
+
+// Reads the status once a second.
+struct StatusReader final : Onlooker {
+    Instant next;
+    std::set<Topic> topics;
+    std::uint64_t degraded = 0;
+
+    void said(const World&, const std::string&) override {}
+    void decided(const World&, std::uint8_t, const Event&, const Decision&) override {}
+    void happened(const World& world, const Happening&) override {
+        if (world.kernel.now < next) return;
+        next = world.kernel.now + seconds(1);
+        if (world.steady()) return;
+        ++degraded;
+        const std::vector<Finding> findings = findings_in(world);
+        for (const Finding& one : findings) {
+            topics.insert(one.topic);
+            EXPECT_FALSE(one.what.empty() || one.doing.empty() || one.step.empty())
+                << printed({one});
+        }
+        for (std::uint32_t o = 0; o < world.store.desired.replicas; ++o) {
+            const auto explains = [&](const Finding& one) {
+                return one.replica ? one.replica == Ordinal{o} : one.topic >= Topic::outage;
+            };
+            if (is_ready_in(world, o) || std::any_of(findings.begin(), findings.end(), explains))
+                continue;
+            ADD_FAILURE() << "nothing explains replica " << o << printed(findings);
+            next = next + hours(24);
+        }
+    }
+};
+
+// Types the command that the status ends with, until there is none. True: that was all it took.
+// Other steps are left to sim/run/conclude.cpp, which follows them in every life.
+bool commands_heal(World& world) {
+    for (int typed = 0; typed < 8; ++typed) {
+        const std::vector<Finding> findings = findings_in(world);
+        if (findings.empty()) break;
+        const Finding& last = findings.back();
+        // No fault is left, so to wait or to read a log is no help.
+        if (last.topic < Topic::quorum) break;
+        if (last.command.empty() || last.command[0] != "quorate") return false;
+        if (last.command[1] == "scale")
+            world.scale(static_cast<std::uint32_t>(std::stoul(last.command[2])));
+        else if (!world.approve_rebuild())
+            break;
+        for (int waited = 0; waited < 600; ++waited) {
+            world.run_for(seconds(1));
+            if (world.steady()) return true;
+        }
+    }
+    ADD_FAILURE() << "the steps do not help: " << world.why_not_steady()
+                  << printed(findings_in(world));
+    return false;
+}
+
+TEST(Lives, HaveAStatusThatNamesReplicaCauseAndAStepThatHelps) {
+    if (!test::variable("QUORATE_LAW_CASES").empty()) GTEST_SKIP() << "too few lives park";
+    constexpr std::uint64_t seeds = 240;
+    StatusReader reader;
+    std::uint64_t healed = 0;
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+        SCOPED_TRACE("seed " + std::to_string(seed));
+        RunOptions options;
+        options.seed = seed;
+        Tape tape = draw_tape(options);
+        tape.approves = false;
+        reader.next = {};
+        run_tape(tape, {.onlooker = &reader, .look = [&](const World& end) {
+                            if (end.steady()) return;
+                            World after(end);
+                            if (commands_heal(after)) ++healed;
+                        }});
+    }
+    std::cout << reader.degraded << " states read, " << healed << " parked lives healed\n";
+    EXPECT_EQ(reader.topics.size(), static_cast<std::size_t>(Topic::parked) + 1);
+    EXPECT_GT(healed, seeds / 50);
+}
+
+}  // namespace
+}  // namespace quorate::sim

@@ -1,0 +1,160 @@
+// From the states of agents to the text that a person reads.
+#include "adapters/host/findings.hpp"
+
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "adapters/host/status.hpp"
+#include "core/rules/readiness.hpp"
+#include "tests/support/parked_cases.hpp"
+#include "tools/quorate/await.hpp"
+#include "tools/quorate/merge.hpp"
+#include "tools/quorate/render.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using testing::EndsWith;
+using testing::HasSubstr;
+using testing::Not;
+
+struct Problems : testing::Test {
+    std::vector<State> agents{test::state(0), test::state(1), test::state(2)};
+    nlohmann::json causes = nlohmann::json::array();  // that agent 0 knows from outside its core
+
+    // As the cluster lifecycle leaves an agent that has reached no serving member for long.
+    static void without_quorum(State& state, const std::vector<std::uint32_t>& survivors) {
+        test::none_serves(state, minutes(1));
+        state.cluster = {
+            ClusterPhase::parked, test::now, "quorum is lost", "run: quorate recover plan", {}};
+        for (const std::uint32_t i : survivors)
+            state.facts.record->replicas[Ordinal{i}].surviving = LogPosition{Term{3}, LogIndex{90}};
+    }
+
+    nlohmann::json merged() const {
+        std::vector<nlohmann::json> reported;
+        for (const State& state : agents) {
+            host::StatusExtras extras;
+            for (const auto& [ordinal, probe] : state.facts.probes)
+                extras.latest[ordinal.value] = probe.status;
+            reported.push_back(nlohmann::json::parse(host::status_json(state, extras)));
+        }
+        reported[0]["self"]["problems"] = causes;
+        return merge({}, reported);
+    }
+
+    std::string printed() const {
+        nlohmann::json all = merged();
+        spell_steps(all["problems"], "", " --dir D");
+        return render_status(all, Colour::none);
+    }
+};
+
+TEST_F(Problems, ASteadyClusterHasNone) {
+    EXPECT_EQ(merged()["phase"], "steady");
+    EXPECT_TRUE(merged()["problems"].empty()) << printed();
+}
+
+TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
+    without_quorum(agents[2], {2});
+    agents[2].facts.probes[Ordinal{2}].status.answers = true;
+    EXPECT_EQ(merged()["phase"], "degraded");
+    EXPECT_TRUE(merged()["parked"].is_null());
+    EXPECT_THAT(printed(), Not(HasSubstr("quorum")));
+    EXPECT_THAT(printed(), HasSubstr("replica 2, since 1970-01-01T00:15:40Z: it is cut off"));
+}
+
+TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
+    test::park(agents[1].replica);
+    agents[1].facts.etcd_running = false;
+    EXPECT_EQ(merged()["phase"], "degraded");
+    EXPECT_TRUE(has_come({"parked", {}}, merged()));
+    EXPECT_THAT(
+        printed(),
+        EndsWith("\nreplica 1: why\n  Quorate: waits for a person\n  next step: what to do\n"));
+}
+
+TEST_F(Problems, EveryCauseToParkIsPrinted) {
+    for (const test::ParkedCase& one : test::parked_cases) {
+        agents = {one.state()};
+        test::none_serves(agents[0], minutes(1));
+        EXPECT_THAT(printed(), EndsWith(parked(agents[0])->next_step + "\n"));
+    }
+}
+
+TEST_F(Problems, NoRebuildIsOfferedWhileTheVolumesOfAQuorumAreThere) {
+    for (State& state : agents)
+        without_quorum(state, {0, 1, 2});
+    causes.push_back({{"what", "out of memory"}, {"step", "raise the limit"}});
+    EXPECT_THAT(merged().dump(), Not(HasSubstr("recover")));
+    EXPECT_THAT(printed(), Not(HasSubstr("quorum is lost")));
+    EXPECT_THAT(printed(), EndsWith("replica 0: out of memory\n  next step: raise the limit\n"));
+}
+
+TEST_F(Problems, VolumesThatTheirOwnAgentsRefuseDoNotCount) {
+    for (State& state : agents)
+        without_quorum(state, {0, 1, 2});
+    for (const std::size_t i : {0U, 2U}) {
+        EXPECT_THAT(printed(), Not(HasSubstr("recover")));
+        test::park(agents[i].replica);
+        agents[i].replica.next_step = quorum_is_needed_step;
+    }
+    EXPECT_THAT(printed(), HasSubstr("quorum is lost; no usable data on replicas 0, 2"));
+    EXPECT_THAT(printed(), EndsWith("run: quorate recover plan --dir D\n"));
+}
+
+TEST_F(Problems, VotersThatAreAwayAreToBeBroughtBack) {
+    agents.resize(1);
+    without_quorum(agents[0], {0});
+    EXPECT_THAT(
+        printed(),
+        HasSubstr("start or reconnect replicas 1, 2; `quorate recover plan --dir D` is only"));
+    agents[0].facts.desired->replicas = 1;
+    EXPECT_THAT(printed(), EndsWith(": quorate scale 3 --dir D\n"));
+}
+
+TEST_F(Problems, LongWorkSaysHowFarItIs) {
+    agents[0].space.phase = SpacePhase::defragmenting;
+    agents[0].space.defragmented[Ordinal{1}] = test::now;
+    agents[1].space.phase = SpacePhase::wanting;
+    EXPECT_THAT(
+        printed(),
+        HasSubstr("etcd refuses writes\n  Quorate: makes room: defragments member 2 of 3\n"));
+    MemberStatus learner = test::learner_status(2);
+    learner.applied = LogIndex{7};
+    learner.index = LogIndex{9000};
+    test::probe(agents[2], 2, learner);
+    EXPECT_THAT(printed(), HasSubstr("at entry 7 of 9000"));
+}
+
+TEST_F(Problems, CommandsAreSpelledForKubectl) {
+    Settings settings;
+    settings.home = "prod/db";
+    const host::Prompt prompt = host::prompt_of(settings);
+    EXPECT_EQ(typed_at(prompt, {"quorate", "log", "--replica", "1"}),
+              "kubectl quorate log db --namespace prod --replica 1");
+    EXPECT_EQ(typed_at(prompt, {"quorate", "scale", "3"}),
+              "kubectl scale statefulset db --namespace prod --replicas 3");
+    EXPECT_EQ(typed_at(prompt, {"df"}), "df");
+}
+
+TEST_F(Problems, OneThatLastsIsAnnouncedOnce) {
+    const Finding one{Topic::replica, Ordinal{1}, {}, "what", "doing", "step", {"quorate", "log"}};
+    host::Announcer announcer;
+    Instant at = test::now;
+    const auto later = [&](const std::vector<Finding>& findings) {
+        at = at + host::Announcer::patience;
+        return announcer.news(findings, {}, at);
+    };
+    for (int time = 0; time < 2; ++time) {
+        EXPECT_TRUE(later({one}).empty());
+        EXPECT_EQ(later({one}).at(0).text,
+                  "replica 1: what; Quorate: doing; next step: step: quorate log");
+        EXPECT_TRUE(later({one}).empty());
+        EXPECT_TRUE(later({}).empty());
+    }
+}
+
+}  // namespace
+}  // namespace quorate::cli
