@@ -1,6 +1,7 @@
 #include "adapters/migration/repeater.hpp"
 
 #include <algorithm>
+#include <future>
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -151,7 +152,11 @@ void Repeater::renew_leases(etcd::Client& target) {
     }
 }
 
-Result<void> Repeater::compare(etcd::Client& target) const {
+Result<void> Repeater::compare(etcd::Client& target) {
+    // Writes may be stopped, so both sides hash at the same time.
+    const Revision assumed = compacted_;
+    const auto own =
+        std::async(std::launch::async, [&] { return log_.hash(reached_, assumed); }).share();
     // After its linearizable read, also a follower has applied every write.
     if (!target.status(call_deadline).serves) return unavailable("does not serve", new_etcd);
     // Of "now": for the newest revision by its number, Client::hash reads the whole store twice.
@@ -163,7 +168,9 @@ Result<void> Repeater::compare(etcd::Client& target) const {
         return refused("lacks the changes after revision " + std::to_string(said->revision.value),
                        new_etcd);
     const auto is_equal = [&](const ContentHash& theirs) {
-        return log_.hash(reached_, theirs.compact_revision).value_or(theirs.hash) == theirs.hash;
+        compacted_ = theirs.compact_revision;
+        const auto expected = compacted_ == assumed ? own.get() : log_.hash(reached_, compacted_);
+        return expected.value_or(theirs.hash) == theirs.hash;
     };
     if (is_equal(*said)) return {};
     // An agent wakes a silent learner with a compaction at revision 0. From then on etcd answers

@@ -36,7 +36,7 @@ class Repeater {
     void renew_leases(etcd::Client& target);
 
     // Compares what was read from the source with the content of the new etcd, by its own hash.
-    Result<void> compare(etcd::Client& target) const;
+    Result<void> compare(etcd::Client& target);
 
   private:
     struct Lease {
@@ -50,6 +50,7 @@ class Repeater {
     Result<bool> write(etcd::Client& target, const std::vector<etcd::Change>& revision);
 
     Revision reached_;
+    Revision compacted_{-1};    // as the new etcd last reported it; -1: never compacted
     bool is_in_doubt_ = false;  // the write of the next revision failed, but may have been made
     Instant leases_checked_;    // since boot; a pass may take longer than a lease lives
     revisions::LogHash log_;

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <cstdlib>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -46,28 +45,17 @@ struct MigrateArguments {
 // --- apply -----------------------------------------------------------------------------------
 
 // Runs `apply` or `abort`.
-Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span timeout) {
+Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span timeout,
+           const std::string& then = "") {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     auto source = open_source(state.source, scratch.path(), layout.setup());
     if (!source) return fail(Exit::usage, source.error());
     if (!is_switching(state) && state.phase != MigrationPhase::done)
         if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok)
             return open;
-    const Exit ended = run_migration_command(layout, state, aborts, **source, timeout);
+    const Exit ended = run_migration_command(layout, state, aborts, **source, timeout, then);
     if (is_under_way(state)) std::cerr << render(interrupted_migration(state, in_dir(layout)));
     return ended;
-}
-
-// Starts the control plane with its new etcd, while no client can write.
-Exit run_then(const std::string& command) {
-    if (command.empty()) return Exit::ok;
-    std::cout << "running: " << command << std::endl;
-    const int status = std::system(command.c_str());
-    if (status == 0) return Exit::ok;
-    return fail(Exit::failed,
-                "the migration is done, but this command failed: " + command +
-                    "; start the control plane with its new store now, or repeat this with another "
-                    "--then");
 }
 
 // Only the control plane is left to start, unless the source has been put back into use.
@@ -119,8 +107,7 @@ Exit apply(const MigrateArguments& arguments) {
         return apply_when_done(layout, *state, arguments.then);
     if (auto unused = must_have_no_client_writes(layout, *state); !unused)
         return fail(Exit::refused, unused.error());
-    const Exit done = drive(layout, *state, false, *timeout);
-    return done == Exit::ok ? run_then(arguments.then) : done;
+    return drive(layout, *state, false, *timeout, arguments.then);
 }
 
 // --- status and abort ------------------------------------------------------------------------

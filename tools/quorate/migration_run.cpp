@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <future>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -229,10 +230,24 @@ class RealMigration final : MigrationPorts {
 }  // namespace
 
 Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
-                           migration::Source& source, Span timeout) {
+                           migration::Source& source, Span timeout, const std::string& then) {
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, [](int) { migration_is_interrupted = 1; });
-    return RealMigration(layout, state, source, timeout).run_command(aborts);
+    // It lives until `then` has run: freeing its memory first would lengthen the stop.
+    RealMigration migration(layout, state, source, timeout);
+    const Exit ended = migration.run_command(aborts);
+    return ended == Exit::ok ? run_then(then) : ended;
+}
+
+Exit run_then(const std::string& command) {
+    if (command.empty()) return Exit::ok;
+    std::cout << "running: " << command << std::endl;
+    const int status = std::system(command.c_str());
+    if (status == 0) return Exit::ok;
+    return fail(Exit::failed,
+                "the migration is done, but this command failed: " + command +
+                    "; start the control plane with its new store now, or repeat this with another "
+                    "--then");
 }
 
 Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state) {

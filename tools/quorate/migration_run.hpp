@@ -13,7 +13,10 @@ namespace quorate::cli {
 // Prints its decisions and failures. SIGTERM and SIGINT end it after the current task, with the
 // source open. `timeout`: of each wait for the cluster.
 Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
-                           migration::Source& source, Span timeout);
+                           migration::Source& source, Span timeout, const std::string& then);
+
+// Runs the shell command that starts the control plane with its new etcd; empty: none.
+Exit run_then(const std::string& command);
 
 // A member that serves. Refused: the cluster holds keys, which a migration would replace.
 Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status);
