@@ -2,6 +2,7 @@
 
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <limits>
@@ -15,6 +16,8 @@ constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 
 // [v3.5 server/storage/quota.go DefaultQuotaBytes]; the same from 3.4 to 3.7.
 constexpr Bytes default_quota{2048 * mib};
+// etcd warns of a larger one [the same file, MaxQuotaBytes].
+constexpr Bytes advised_quota_max{8192 * mib};
 
 // Beside the database: five log segments [embed/config.go DefaultMaxWALs], the one that is written
 // and the one that is created in advance [wal/file_pipeline.go], 64 MiB each [wal/wal.go
@@ -50,8 +53,15 @@ Bytes quota_in_force(const std::vector<std::string>& arguments) {
     return named > 0 ? Bytes{static_cast<std::uint64_t>(named)} : default_quota;
 }
 
-QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given) {
+Bytes quota_of_claim(Bytes claim) {
+    return std::clamp(Bytes{claim.value / 5 * 2}, default_quota, advised_quota_max);
+}
+
+QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes claim) {
     const auto named = named_quota(given);
+    if (const Bytes raised = std::min(quota_of_claim(claim), largest_quota(volume));
+        !named && raised > default_quota)
+        return {{"--quota-backend-bytes=" + std::to_string(raised.value)}, {}};
     if (named && *named < 0)
         return {{},
                 "--quota-backend-bytes=" + std::to_string(*named) +

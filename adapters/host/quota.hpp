@@ -18,13 +18,17 @@ Bytes largest_quota(Bytes volume);
 // What etcd takes at most with these arguments; the highest number: there is no limit.
 Bytes quota_in_force(const std::vector<std::string>& arguments);
 
+// Two fifths of a volume claim, but at least etcd's default of 2 GiB and at most 8 GiB.
+Bytes quota_of_claim(Bytes claim);
+
 struct QuotaChoice {
     std::vector<std::string> arguments;  // for etcd, in addition to the given ones
     std::string warning;                 // one line for a person; empty: no problem
 };
-// A quota that the user has set stays, with a warning when it is too large. Otherwise, when etcd's
-// default does not fit the volume, a quota that fits is set.
-QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given);
+// A quota that the user has set stays, with a warning when it is too large. Otherwise it is that of
+// the claim, lowered to fit the volume. A volume that shares its node's disk looks larger than its
+// claim.
+QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes claim = {});
 
 Result<Bytes> size_of_volume(const std::filesystem::path& directory);
 

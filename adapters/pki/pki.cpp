@@ -120,12 +120,6 @@ X509* signer_of(X509* certificate, const std::vector<Certificate>& authorities) 
     return nullptr;
 }
 
-// The time for renewal: after two thirds of its life.
-Instant due_of(X509* certificate) {
-    const Instant begin = begin_of(certificate);
-    return begin + Span{(end_of(certificate) - begin).us / 3 * 2};
-}
-
 // --- leaves --------------------------------------------------------------------------------------
 
 struct Leaf {
@@ -163,13 +157,8 @@ Result<bool> is_good(const fs::path& dir, const Leaf& leaf, const Signer& signer
     const bool complete =
         std::all_of(leaf.names.begin(), leaf.names.end(),
                     [&](const std::string& name) { return covers(certificate, name); });
-    // A certificate from the future was made with a wrong clock.
-    const bool current = begin_of(certificate) <= now && now < due_of(certificate);
-    // A new certificate would end at the same time, and several agents would renew it in turn.
-    const bool ends_with_authority =
-        begin_of(certificate) <= now &&
-        end_of(certificate) >= end_of(signer.identity.certificate.get());
-    return trusted && complete && (current || ends_with_authority);
+    return trusted && complete &&
+           !needs_renewal(certificate, signer.identity.certificate.get(), now);
 }
 
 Result<void> ensure_leaves(const fs::path& dir, const std::vector<Leaf>& leaves,

@@ -133,7 +133,8 @@ Certificate signed_certificate(const Order& order, EVP_PKEY* key) {
     X509* made = certificate.get();
     X509* issuer = order.issuer == nullptr ? made : order.issuer->certificate.get();
     EVP_PKEY* issuer_key = order.issuer == nullptr ? key : order.issuer->key.get();
-    const Profile profile = profile_of(order.role);
+    Profile profile = profile_of(order.role);
+    if (!order.common_name.empty()) profile.common_name = order.common_name.c_str();
     const bool good =
         X509_set_version(made, X509_VERSION_3) == 1 && set_serial(made) &&
         set_life(made, profile.life, issuer, order.now) && set_subject(made, profile.common_name) &&
@@ -260,5 +261,16 @@ std::string fingerprint_of(X509* certificate) {
 
 Instant begin_of(X509* certificate) { return instant_of(X509_get0_notBefore(certificate)); }
 Instant end_of(X509* certificate) { return instant_of(X509_get0_notAfter(certificate)); }
+
+Instant due_of(X509* certificate) {
+    const Instant begin = begin_of(certificate);
+    return begin + Span{(end_of(certificate) - begin).us / 3 * 2};
+}
+
+bool needs_renewal(X509* certificate, X509* authority, Instant now) {
+    if (now < begin_of(certificate)) return true;  // it was made with a wrong clock
+    // If it ends with its authority, so would a new one, and the agents would renew it in turn.
+    return now >= due_of(certificate) && end_of(certificate) < end_of(authority);
+}
 
 }  // namespace quorate::pki

@@ -32,6 +32,7 @@ struct Order {
     const Identity* issuer = nullptr;  // nullptr: the certificate signs itself
     std::vector<std::string> names = {};
     Instant now = {};
+    std::string common_name = {};  // empty: that of the role
 };
 // A new key with its certificate. `where`: for errors.
 Result<Identity> issue(const Order& order, const std::string& where);
@@ -54,6 +55,9 @@ std::string common_name_of(X509* certificate);
 std::string fingerprint_of(X509* certificate);
 Instant begin_of(X509* certificate);
 Instant end_of(X509* certificate);
+// The time for renewal: after two thirds of its life.
+Instant due_of(X509* certificate);
+bool needs_renewal(X509* certificate, X509* authority, Instant now);
 
 // The text of OpenSSL's last error, which is then cleared.
 std::string openssl_text();

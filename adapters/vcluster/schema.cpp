@@ -111,7 +111,7 @@ std::optional<Problem> unknown_in(const json& schemas, const json& schema, const
     for (const auto& [key, entry] : value.items()) {
         const json* inner = schema_below(schemas, schema, key);
         const bool unnamed =
-            schema.contains("propertyNames") && !accepts(schema["propertyNames"], json(key));
+            schema.contains("x-otherKeys") && !accepts(schema["x-otherKeys"], json(key));
         if (inner == nullptr && (closed || unnamed)) {
             std::string what = unknown_key(path, schema["properties"], key);
             if (!entry.is_structured()) what = shown(entry) + " " + what;

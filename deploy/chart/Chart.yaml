@@ -1,6 +1,6 @@
 apiVersion: v2
 name: quorate
-description: etcd that forms, grows, shrinks and heals by itself, with values in the shape of vcluster.yaml
+description: etcd that forms, scales and heals itself, configured like vCluster
 type: application
 version: 0.1.0
 appVersion: 0.1.0

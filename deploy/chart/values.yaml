@@ -1,8 +1,7 @@
-# In the shape of vCluster's vcluster.yaml: such a file can be given with --values as it is. What Quorate
-# reads of it stands here with its default; other keys are left alone. Below `quorate` is what vCluster
-# does not know. values.schema.json says what each key may be; docs/reference/values.md explains.
+# These values follow vCluster's vcluster.yaml, so you can pass such a file to --values unchanged. vCluster keys that
+# are not listed here are ignored; unknown keys are refused. See docs/reference/values.md.
 controlPlane:
-  # Exactly one store is on. None would mean the embedded database, which Quorate does not run.
+  # At most one store may be enabled. The chart refuses database.* and etcd.external.
   backingStore:
     database:
       embedded:
@@ -10,16 +9,16 @@ controlPlane:
       external:
         enabled: false
     etcd:
-      # etcd in the pods of this chart's StatefulSet, looked after by Quorate. It begins with what kine
-      # has on the volume of replica 0. docs/kubernetes/migrate.md
+      # The etcd that Quorate runs and heals. On its first start it imports any SQLite data from the volume of
+      # replica 0. See docs/kubernetes/migrate.md.
       embedded:
-        enabled: false
-        migrateFromDeployedEtcd: false  # true: begins with the content of `deploy` below, which runs on
-        snapshotCount: 0  # etcd's --snapshot-count; below 1: 10000
-        extraArgs: []  # of etcd, --flag=value; those that Quorate manages are refused
+        # enabled: true  # the default, unless another store is enabled
+        migrateFromDeployedEtcd: false  # copy the data of `deploy` below, which keeps running
+        snapshotCount: 0  # etcd's --snapshot-count; 0 means 10000
+        extraArgs: []  # more etcd flags, as --flag=value; flags that Quorate manages are refused
       external:
         enabled: false
-      # A StatefulSet of plain etcd instead, <release>-etcd, which no agent looks after.
+      # A plain etcd in the StatefulSet <release>-etcd instead. Quorate does not heal it.
       deploy:
         enabled: false
         statefulSet:
@@ -42,7 +41,7 @@ controlPlane:
               cpu: 20m
               memory: 150Mi
           highAvailability:
-            replicas: 1  # of the first install; its members are fixed afterwards
+            replicas: 1  # cannot be changed after the first install
           scheduling:
             podManagementPolicy: Parallel
             nodeSelector: {}
@@ -79,10 +78,10 @@ controlPlane:
     enableServiceLinks: false
 
     highAvailability:
-      replicas: 1  # 1, 3, 5 or 7; 0 pauses
+      replicas: 1  # use 3 or 5 to survive failures; 0 pauses the cluster
 
     scheduling:
-      podManagementPolicy: Parallel  # or OrderedReady; a StatefulSet's is fixed once it exists
+      podManagementPolicy: Parallel  # or OrderedReady; to change it later, run kubectl quorate policy
       nodeSelector: {}
       affinity: {}  # empty: replicas prefer different nodes
       tolerations: []
@@ -91,17 +90,17 @@ controlPlane:
 
     persistence:
       volumeClaim:
-        enabled: auto  # auto is true; false keeps data in an emptyDir: a lost pod is then a lost member
-        retentionPolicy: Retain  # of the claims when the StatefulSet is deleted
-        size: 5Gi
+        enabled: auto  # auto means true; with false, data is in an emptyDir and is lost with its pod
+        retentionPolicy: Retain  # Delete removes the claims on uninstall
+        size: 5Gi  # also sets etcd's quota; to enlarge it later, run kubectl quorate resize
         storageClass: ""
         accessModes: [ReadWriteOnce]
-      volumeClaimTemplates: []  # replaces the claim above; one of them is named data
-      dataVolume: []  # with the claim off: the volume named data, instead of the emptyDir
+      volumeClaimTemplates: []  # replaces volumeClaim; one template must be named data
+      dataVolume: []  # if volumeClaim is disabled: a volume named data, to use instead of the emptyDir
       addVolumes: []
       addVolumeMounts: []
 
-    # Added to the restricted profile that the templates set.
+    # Merged into the chart's defaults, which meet the restricted Pod Security Standard.
     security:
       podSecurityContext: {}
       containerSecurityContext: {}
@@ -111,7 +110,7 @@ controlPlane:
         cpu: 100m
         memory: 256Mi
       limits:
-        memory: 4Gi  # docs/kubernetes/operate.md#memory says what for; a larger quota of etcd needs more
+        memory: 4Gi  # raise it for a database above 2 GiB; see docs/kubernetes/operate.md#memory
 
     probes:
       startupProbe:
@@ -131,14 +130,14 @@ controlPlane:
         failureThreshold: 3
 
 policies:
-  # What may connect to etcd's pods. It has no effect where the network plugin does not enforce policies.
+  # Limits connections to etcd's pods, if your network plugin enforces policies.
   networkPolicy:
     enabled: true
     labels: {}
     annotations: {}
     controlPlane:
-      ingress: []  # rules besides those of the chart, as the Kubernetes API has them
-      egress: []  # empty: the pods may connect to everything
+      ingress: []  # additional NetworkPolicy ingress rules
+      egress: []  # if empty, outgoing traffic is unrestricted
 
 quorate:
   image:
@@ -149,46 +148,50 @@ quorate:
     pullPolicy: IfNotPresent
     pullSecrets: []
 
-  settings: {}  # KEY: VALUE, as docs/reference/settings.md lists them: unresponsive_after: 2m
-  etcd: ""  # path of the etcd to run; empty: the image's
+  # Programs that connect to etcd, such as [vcluster]. For each name, the agents create and renew the Secret
+  # <release>-client-<name> with ca.crt, tls.crt and tls.key. See docs/kubernetes/clients.md.
+  clients: []
 
-  # A program beside etcd in a container of its own, started when etcd is usable. The image must hold it.
+  settings: {}  # such as {unresponsive_after: 2m}; see docs/reference/settings.md
+  etcd: ""  # path of another etcd binary in the container
+
+  # A program, such as kube-apiserver, that starts in a second container once etcd is ready. It must be in the image.
   controlPlane:
-    command: []  # with its arguments, in which Kubernetes replaces $(NAME)
+    command: []  # the program and its arguments; Kubernetes expands $(NAME)
     env: []  # {name, value} or {name, valueFrom}
-    ports: []  # {name, port}: of the pods and of the client service
-    volumeMounts: []  # of controlPlane.statefulSet.persistence.addVolumes
+    ports: []  # {name, port}; added to the pods and the client Service
+    volumeMounts: []  # for volumes in controlPlane.statefulSet.persistence.addVolumes
     resources: {}
-    securityContext: {}  # added to the restricted profile and user 65533
+    securityContext: {}  # merged into the defaults; the user is 65533
 
   initContainers: []
 
-  # Snapshots by a CronJob or a Deployment, <release>-backup. docs/kubernetes/backup.md#backups
+  # Scheduled or continuous backups. See docs/kubernetes/backup.md#backups
   backup:
     schedule: ""  # such as "0 */6 * * *"; empty: none
-    continuous: false  # a snapshot a day, and every change after it within seconds
-    timeZone: ""  # such as Europe/Berlin; empty: that of the controller manager
+    continuous: false  # take a daily snapshot, and store every later change within seconds
+    timeZone: ""  # such as Europe/Berlin; defaults to the controller manager's time zone
     store: ""  # s3://bucket/prefix, or file:///backup with a claim
     volumeClaim: ""  # mounted at /backup
     credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL
-    keep: ""  # such as last=3,daily=7,monthly=12; empty: all
-    encryptTo: []  # public keys of age or SSH
-    drill: ""  # such as 7d: with continuous, restores the newest snapshot so often, and throws it away
+    keep: ""  # such as last=3,daily=7,monthly=12; if empty, all snapshots are kept
+    encryptTo: []  # age or SSH public keys
+    drill: ""  # how often to test a restore, such as 7d; needs continuous: true
     resources: {}
 
-  # A cluster of which no volume holds data begins with this snapshot. docs/kubernetes/backup.md#restore
+  # The snapshot to start from if no volume holds data. See docs/kubernetes/backup.md#restore
   beginFrom:
-    store: ""  # s3://bucket/prefix, or file:///path of a volume in addVolumes; empty: begins without content
-    snapshot: ""  # its name; empty: the newest
+    store: ""  # s3://bucket/prefix, or file:///path on a volume in addVolumes
+    snapshot: ""  # defaults to the newest
     credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; more in controlPlane.statefulSet.env
-    identity: ""  # file of the private key in a volume of addVolumes, when it is encrypted
+    identity: ""  # for an encrypted snapshot: path of the private key, on a volume in addVolumes
 
   podDisruptionBudget:
     enabled: true
 
-  # A ValidatingAdmissionPolicy: only the agents may write the cluster record and the Lease. It is an object of the
-  # whole cluster: helm needs the right to create it, and Kubernetes 1.30.
+  # Lets only the agents write the cluster record and the Lease. Needs Kubernetes 1.30 and permission to create a
+  # cluster-wide ValidatingAdmissionPolicy.
   admissionPolicy:
     enabled: false
 
@@ -211,7 +214,7 @@ quorate:
         grafana_dashboard: "1"
 
   deployedEtcd:
-    # Secret with etcd-ca.crt, etcd-server.{crt,key}, etcd-peer.{crt,key}; empty: <release>-certs, made
-    # at the first install and kept.
+    # Secret with etcd-ca.crt, etcd-server.{crt,key}, etcd-peer.{crt,key}. If empty, the first install
+    # creates <release>-certs.
     certificates: ""
-    abandoned: false  # true: the embedded etcd may begin without the data of the deployed one
+    abandoned: false  # let the embedded etcd start without the deployed etcd's data

@@ -16,6 +16,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 
 ROOT = pathlib.Path(sys.argv[1])
@@ -88,14 +89,13 @@ class Refused(unittest.TestCase):
             ("controlPlane.backingStore.etcd.embedded.snapshotCount=many", "/etcd/embedded/snapshotCount"),
             ("controlPlane.backingStore.etcd.embedded.extraArgs=--x", "/etcd/embedded/extraArgs"),
             ("controlPlane.backingStore.etcd.deploy.statefulSet.replicas=3", "replicas"),
-            ("controlPlane.statefulSet.replicas=3", "replicas"),
-            ("controlPlane.statefulSet.highAvailabilty.replicas=3", "highAvailabilty"),
             ("controlPlane.statefulSet.highAvailability.replicas=three", "/highAvailability/replicas"),
             ("controlPlane.statefulSet.highAvailability.replicas=11", "/highAvailability/replicas"),
             ("controlPlane.statefulSet.scheduling.podManagementPolicy=Any", "/scheduling/podManagementPolicy"),
             ("controlPlane.statefulSet.persistence.volumeClaim.size=big", "/volumeClaim/size"),
             ("controlPlane.statefulSet.security.user=1", "user"),
-            ("quorate.setings.x=1", "setings"),
+            ("quorate.clients={My App}", "/quorate/clients/0"),
+            ("quorate.clients={a,a}", "/quorate/clients"),
             ("quorate.image.digest=sha256:12", "/quorate/image/digest"),
             ("policies.networkPolicy.enabled=maybe", "/policies/networkPolicy/enabled"),
             ("quorate.settings.unresponsive_after=soon", "/quorate/settings/unresponsive_after"),
@@ -105,7 +105,7 @@ class Refused(unittest.TestCase):
             self.refuses([ON, value], path, "schema")
 
     def test_no_store_with_the_way_to_turn_etcd_on(self):
-        self.refuses([], "embedded database", "controlPlane.backingStore.etcd.embedded.enabled: true")
+        self.refuses([ON.replace("true", "false")], "embedded database", "controlPlane.backingStore.etcd.embedded.enabled: true")
         self.refuses(["controlPlane.backingStore.database.embedded.enabled=true"], "embedded database",
                      "controlPlane.backingStore.etcd.embedded.enabled: true")
 
@@ -134,10 +134,21 @@ class Refused(unittest.TestCase):
             ("resources.limits.memory=1Gi", "controlPlane.statefulSet.resources"),
             ("persistence.size=8Gi", "controlPlane.statefulSet.persistence.volumeClaim"),
             ("image.tag=next", "quorate.image"),
-            ("auth.rbac.create=false", "correct the name or leave it out"),
-            ("controlplane.statefulSet.highAvailability.replicas=3", "correct the name or leave it out"),
+            ("auth.rbac.create=false", "remove it, or use one of: controlPlane"),
+            ("controlplane.statefulSet.highAvailability.replicas=3", "did you mean controlPlane?"),
+            ("controlPlane.statefulset.env=x", "controlPlane.statefulSet?"),
+            ("controlPlane.replicas=3", "controlPlane.statefulSet.highAvailability.replicas"),
+            ("controlPlane.statefulSet.replicas=3", "controlPlane.statefulSet.highAvailability.replicas"),
+            ("controlPlane.statefulSet.highAvailabilty.replicas=3", "controlPlane.statefulSet.highAvailability?"),
+            ("controlPlane.statefulSet.nodeSelector.disk=fast", "controlPlane.statefulSet.scheduling.nodeSelector"),
+            ("controlPlane.statefulSet.resources.limit.cpu=1", "controlPlane.statefulSet.resources.limits"),
+            ("controlPlane.statefulSet.probes.livenessProbe.period=1", "livenessProbe.periodSeconds"),
+            ("policies.networkpolicy.enabled=false", "policies.networkPolicy"),
+            ("quorate.replicas=3", "controlPlane.statefulSet.highAvailability.replicas"),
+            ("quorate.setings.x=1", "quorate.settings"),
+            ("clients={vcluster}", "quorate.clients"),
         ):
-            self.refuses([ON, value], re.split(r"[.=]", value)[0] + ": is ", meant)
+            self.refuses([value], ": unknown value; ", meant)
 
     def test_labels_that_would_hide_pods_from_their_services(self):
         for store, path in ((ON, "controlPlane.statefulSet"), (DEPLOY, "controlPlane.backingStore.etcd.deploy.statefulSet")):
@@ -191,7 +202,7 @@ class OtherStore(unittest.TestCase):
                     {"PersistentVolumeClaim data-%s-etcd-0": {"kind": "PersistentVolumeClaim"}}):
             for objects in (old, old | self.record("gathering")):
                 emitted = self.why_not(objects, ON)
-                self.assertIn("would begin empty", emitted)
+                self.assertIn("would start empty", emitted)
                 self.assertIn("migrateFromDeployedEtcd: true", emitted)
             self.assertEqual(self.why_not(old, ON, MIGRATE), "")
             self.assertEqual(self.why_not(old, ON, "quorate.deployedEtcd.abandoned=true"), "")
@@ -230,11 +241,17 @@ class Notes(unittest.TestCase):
 
     def test_the_way_in_is_printed(self):
         notes = self.notes("controlPlane.statefulSet.highAvailability.replicas=3")
-        for part in ("https://q.default.svc:2379", "Secret q-etcd-certs", "exec q-0 -- etcdctl put", 'q-client: \\"true\\"'):
+        for part in ("https://q.default.svc:2379", "Secret q-client-myapp", "exec q-0 -- etcdctl put", 'q-client: \\"true\\"'):
             self.assertIn(part, notes)
-        self.assertNotIn("replicas to 3", notes)
-        self.assertNotIn("q-client", self.notes("policies.networkPolicy.enabled=false"))
+        self.assertNotIn("replicas=3", notes)
+        self.assertNotIn("q-client:", self.notes("policies.networkPolicy.enabled=false"))
         self.assertNotIn("exec", self.notes("controlPlane.statefulSet.highAvailability.replicas=0"))
+
+    def test_the_values_for_vcluster_are_those_of_the_file_beside_the_chart(self):
+        notes = json.loads(self.notes("quorate.clients={vcluster,shop}").partition("notes: ")[2])
+        values = re.sub(r"#.*\n", "", (ROOT / "deploy/vcluster-values.yaml").read_text())
+        self.assertIn(textwrap.indent(values.replace(" db", " q"), "  "), notes)
+        self.assertIn("Secret q-client-shop", notes)
 
     def test_data_that_goes_with_its_pod_is_warned_of(self):
         self.assertNotIn("loses its data", self.notes())
@@ -242,6 +259,18 @@ class Notes(unittest.TestCase):
 
 
 class Laws(unittest.TestCase):
+    def test_the_embedded_etcd_is_the_default(self):
+        self.assertEqual(rendered(), rendered(ON))
+
+    def test_a_new_client_changes_no_pod(self):
+        before, after = (text.partition("\nkind: StatefulSet\n")[2] for text in (rendered(), rendered("quorate.clients={a}")))
+        self.assertIn("checksum/config", before)
+        self.assertEqual(before, after)
+
+    def test_every_alert_says_what_quorate_does_or_what_to_run(self):
+        for alert in (GOLDEN / "continuous-backup.yaml").read_text().split("- alert: ")[1:]:
+            self.assertRegex(alert, r"summary: .*ns/q.*\n +description: .*(Quorate|kubectl)")
+
     def test_scaling_changes_no_pod(self):
         one, five = (rendered(ON, f"controlPlane.statefulSet.highAvailability.replicas={n}") for n in (1, 5))
         changed = [line.strip("+- ") for line in difflib.ndiff(one.splitlines(), five.splitlines())

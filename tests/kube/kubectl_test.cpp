@@ -286,6 +286,89 @@ TEST_F(Kubectl, ThePolicyIsSwitchedAndClaimsThatWouldBeDeletedStay) {
     expect_writes_go_on();
 }
 
+TEST_F(Kubectl, VolumesAndTheQuotaGrowWhileAClientWrites) {
+    form();
+    const Words ids = cluster().member_ids(3);
+    must_quorate({"resize", "--storage", "10Gi", "--save", directory.path()});
+    cluster().await_steady(3);
+    for (int i = 0; i < 3; ++i) {
+        EXPECT_EQ(cluster().claim(i)["status"]["capacity"]["storage"], "10Gi");
+        // The volumes are directories, so this needs a disk of 8.5 GiB.
+        const std::string said = etcdctl(i, {"endpoint", "status", "--write-out=json"});
+        EXPECT_TRUE(has(said, "\"dbSizeQuota\":4294967296")) << said;
+    }
+    const Json spec = statefulset()["spec"];
+    cluster().upgrade({});
+    EXPECT_EQ(statefulset()["spec"], spec);
+    EXPECT_EQ(cluster().member_ids(3), ids);
+    expect_writes_go_on();
+}
+
+TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
+    form({.replicas = 1, .set = {"quorate.clients={vcluster}"}});
+    const Json container = {
+        {"name", "client"},
+        {"image", cluster().pod(0)["spec"]["containers"][0]["image"]},
+        {"command",
+         {"etcdctl", "--endpoints=q:2379", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt",
+          "--key=/tls/tls.key", "put", "from", "a client"}},
+        {"volumeMounts", {{{"name", "tls"}, {"mountPath", "/tls"}}}}};
+    const Json volume = {{"name", "tls"}, {"secret", {{"secretName", "q-client-vcluster"}}}};
+    const Json pod = {
+        {"spec", {{"containers", Json::array({container})}, {"volumes", Json::array({volume})}}}};
+    cluster().must_kubectl(
+        {"run", "client", "--image=replaced", "--restart=OnFailure", "--overrides=" + pod.dump()});
+    cluster().await("the client's key", [&] {
+        return has(etcdctl(0, {"get", "from"}), "a client");
+    });
+    cluster().must_kubectl({"delete", "pod", "client"});
+
+    const std::string uid = cluster().pod_uid(0);
+    cluster().upgrade({"quorate.clients={vcluster,later}"});
+    cluster().await("the Secret of a client that was added later", [&] {
+        return !object({"v1", "secrets", cluster().space(), "q-client-later"}).is_null();
+    });
+    EXPECT_EQ(cluster().pod_uid(0), uid);
+}
+
+TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {
+    install({.replicas = 0, .set = {"quorate.image.repository=typo"}});
+    cluster().must_kubectl({"create", "quota", "limits", "--hard=limits.cpu=8,limits.memory=32Gi"});
+    cluster().upgrade({"controlPlane.statefulSet.highAvailability.replicas=1"});
+    std::string said;
+    await_output({"status"}, "must specify limits.cpu", said);
+    cluster().upgrade({word_after(said, "--set")});
+    await_output({"status"}, "cannot be pulled", said);
+    cluster().upgrade({"quorate.image.repository=quorate"});
+    cluster().kubectl({"delete", "pod", "q-0"});
+    await_status_steady();
+}
+
+// With cgroup v2 the kernel kills the whole container and Kubernetes reports it; with v1 it kills
+// only etcd and the agent reports it.
+TEST_F(Kubectl, StatusNamesTheMemoryLimitThatKillsEtcd) {
+    const std::string limit = "controlPlane.statefulSet.resources.limits.memory=";
+    install({.replicas = 1,
+             .set = {limit + "128Mi", "controlPlane.statefulSet.resources.requests.memory=64Mi"}});
+    cluster().await_steady(1);
+    const Words ids = cluster().member_ids(1);
+    const std::string value(1 << 20, 'x');
+    std::string said;
+    cluster().await("status to name the limit", [&] {
+        const auto client = cluster().client(0);
+        for (int i = 0; i < 30; ++i)
+            if (client->put("large", value, seconds(5)).index() != 0) break;
+        said = quorate({"status"}).out;
+        return has(said, limit + "256Mi");
+    });
+    EXPECT_TRUE(has(said, "--reuse-values")) << said;
+    EXPECT_FALSE(has(said, "recover plan")) << said;
+    cluster().upgrade({limit + "1Gi"});
+    cluster().kubectl({"delete", "pod", "q-0"});
+    await_status_steady();
+    EXPECT_EQ(cluster().member_ids(1), ids);
+}
+
 TEST_F(Kubectl, TheAuthorityIsReplacedPodByPodWhileAClientWrites) {
     form();
     const Words ids = cluster().member_ids(3);

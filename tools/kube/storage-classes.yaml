@@ -10,6 +10,7 @@ metadata:
   annotations: {storageclass.kubernetes.io/is-default-class: "true"}
 provisioner: quorate.io/directories
 reclaimPolicy: Delete
+allowVolumeExpansion: true
 parameters: {mode: "0777"}
 ---
 # strict: the same, but only root may write to the directory, as on a new ext4. Other pods need an fsGroup.

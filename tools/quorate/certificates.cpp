@@ -189,7 +189,9 @@ class InPods final : public AuthorityPlace {
     std::string for_clients() const override {
         return "clients now need, from Secret " + name_ +
                ":\n  ca.crt   both authorities\n  a certificate that ca.key signs; those of the "
-               "former authority stop working at the next step\n";
+               "former authority stop working at the next step\n"
+               "the Secrets of quorate.clients get both within a minute; then restart the pods "
+               "that mount them\n";
     }
     std::string go_on() const override {
         return cluster_.command("certificates rotate") + " --authority --finish";

@@ -17,9 +17,11 @@
 #include "adapters/host/agent.hpp"
 #include "adapters/host/quota.hpp"
 #include "adapters/kube/access.hpp"
+#include "adapters/kube/client_secret.hpp"
 #include "adapters/kube/conditions.hpp"
 #include "adapters/kube/events.hpp"
 #include "adapters/kube/pki.hpp"
+#include "adapters/kube/quantity.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/kube/watch.hpp"
 #include "adapters/peer/letter.hpp"
@@ -195,6 +197,26 @@ void keep_secret(std::shared_ptr<const kube::Client> client, const kube::Names& 
     };
 }
 
+// `list` has the names of quorate.clients. The kubelet updates it, so a new client needs no
+// restart.
+void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                         const std::filesystem::path& list, host::CertificatesSpec& certificates) {
+    certificates.renew = [client = std::move(client), names, list, dir = certificates.dir,
+                          renew = std::move(certificates.renew)]() -> Result<void> {
+        Result<void> result = renew();
+        const auto authority = pki::read_authority(dir);
+        if (!result || !authority || !*authority) return result;
+        std::istringstream clients(read_file(list).value_or(std::nullopt).value_or(""));
+        for (std::string name; clients >> name;) {
+            const auto kept = kube::ensure_client_secret(*client, names, name, **authority,
+                                                         clock::wall(), seconds(5));
+            if (!kept && kept.error().kind != FailureKind::refused) break;  // until the next check
+            if (!kept) result = kept;
+        }
+        return result;
+    };
+}
+
 Exit run_agent_in_pod(const std::filesystem::path& config_file,
                       const std::vector<std::string>& command) {
     const auto configured = vcluster::read_config(config_file);
@@ -239,7 +261,9 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.journal_bytes_max = configured->choices.journal_bytes_max.value;
     config.desired_wait = configured->choices.desired_wait;
     if (const auto size = host::size_of_volume(pod_data_dir)) {
-        host::QuotaChoice quota = host::quota_for(*size, config.extra_arguments);
+        const auto claim = kube::parse_quantity(variable("QUORATE_VOLUME_SIZE", "").value_or(""));
+        host::QuotaChoice quota =
+            host::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
         if (!quota.warning.empty()) warn(quota.warning);
         config.extra_arguments.insert(config.extra_arguments.end(), quota.arguments.begin(),
                                       quota.arguments.end());
@@ -276,6 +300,9 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         const auto& etcd = asked.get();
         if (!etcd) return static_cast<int>(fail(Exit::usage, etcd.error()));
         if (!ready) return static_cast<int>(fail(Exit::failed, ready.error()));
+        // Only from here on: a client's Secret must not keep etcd from starting.
+        keep_client_secrets(client, pod->names, config_file.parent_path() / "clients",
+                            *agent.certificates);
         agent.etcd = etcd->path;
         agent.etcd_version = etcd->version;
         const auto order = [&]() -> std::optional<RestoreOrder> {

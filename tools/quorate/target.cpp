@@ -6,6 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/kubectl/causes.hpp"
 #include "tools/quorate/kubectl/picture.hpp"
 #include "tools/quorate/output.hpp"
 
@@ -81,9 +82,11 @@ std::vector<Reply> Target::ask(const kubectl::Words& in_pod, const Here& here) c
 }
 
 nlohmann::json Target::picture() const {
-    return picture_of(cluster_->statefulset(),
-                      cluster_->exec_everywhere({"quorate", "status", "--own"}),
-                      cluster_->spoken());
+    nlohmann::json seen =
+        picture_of(cluster_->statefulset(),
+                   cluster_->exec_everywhere({"quorate", "status", "--own"}), cluster_->spoken());
+    add_causes(*cluster_, seen);
+    return seen;
 }
 
 Result<nlohmann::json> Target::status() {

@@ -1,9 +1,9 @@
-{{/* What several templates share: names, labels, and what the values come to. */}}
+{{/* Names, labels and derived values that several templates share. */}}
 
 {{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters. */}}
 {{- define "quorate.name" -}}
 {{- if gt (len .Release.Name) 52 -}}
-{{- fail (printf "the release name %s has %d letters; a StatefulSet's name has 52 at most: choose a shorter one" .Release.Name (len .Release.Name)) -}}
+{{- fail (printf "the release name %s has %d characters, but a StatefulSet's name may have 52 at most; choose a shorter one" .Release.Name (len .Release.Name)) -}}
 {{- end -}}
 {{- .Release.Name -}}
 {{- end -}}
@@ -47,7 +47,7 @@ release: {{ .Release.Name }}
 {{- end }}
 {{- end -}}
 
-{{/* Path and switch of each store, one a line, of those that are on. */}}
+{{/* The enabled stores, separated by spaces. */}}
 {{- define "quorate.storesOn" -}}
 {{- $store := .Values.controlPlane.backingStore -}}
 {{- if ($store.database.embedded).enabled }}database.embedded {{ end -}}
@@ -65,70 +65,24 @@ release: {{ .Release.Name }}
     "storage" "controlPlane.statefulSet.persistence.volumeClaim"
     "etcd" "controlPlane.backingStore.etcd.deploy" -}}
 {{- if hasKey $.Values $former -}}
-{{- fail (printf "%s: is now %s; that is the syntax of vCluster 0.19 and older, which `quorate config convert` rewrites" $former $now) -}}
+{{- fail (printf "%s: is now %s; to convert values of vCluster 0.19 or older, run: quorate config convert FILE" $former $now) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 
-{{/* Top-level keys that neither vCluster nor Quorate has would do nothing. What other charts call a thing is
-     answered with its name here. */}}
-{{- define "quorate.refuseUnknown" -}}
-{{- $known := list "quorate" "controlPlane" "policies" "deletion" "deploy" "experimental" "exportKubeConfig"
-    "external" "global" "integrations" "logging" "networking" "platform" "plugin" "plugins" "privateNodes" "pro" "rbac"
-    "serviceCIDR" "sleep" "sleepMode" "snapshots" "sync" "telemetry" -}}
-{{- $set := "controlPlane.statefulSet" -}}
-{{- $here := dict
-    "affinity" (printf "%s.scheduling.affinity" $set)
-    "containerSecurityContext" (printf "%s.security.containerSecurityContext" $set)
-    "env" (printf "%s.env" $set)
-    "extraArgs" "controlPlane.backingStore.etcd.embedded.extraArgs"
-    "extraEnvVars" (printf "%s.env" $set)
-    "image" "quorate.image"
-    "imagePullSecrets" "quorate.image.pullSecrets"
-    "initContainers" "quorate.initContainers"
-    "metrics" "quorate.monitoring"
-    "monitoring" "quorate.monitoring"
-    "networkPolicy" "policies.networkPolicy"
-    "nodeSelector" (printf "%s.scheduling.nodeSelector" $set)
-    "pdb" "quorate.podDisruptionBudget"
-    "persistence" (printf "%s.persistence.volumeClaim" $set)
-    "podAnnotations" (printf "%s.pods.annotations" $set)
-    "podDisruptionBudget" "quorate.podDisruptionBudget"
-    "podLabels" (printf "%s.pods.labels" $set)
-    "podManagementPolicy" (printf "%s.scheduling.podManagementPolicy" $set)
-    "podSecurityContext" (printf "%s.security.podSecurityContext" $set)
-    "priorityClassName" (printf "%s.scheduling.priorityClassName" $set)
-    "replicaCount" (printf "%s.highAvailability.replicas" $set)
-    "replicas" (printf "%s.highAvailability.replicas" $set)
-    "resources" (printf "%s.resources" $set)
-    "securityContext" (printf "%s.security.containerSecurityContext" $set)
-    "serviceMonitor" "quorate.monitoring.serviceMonitor"
-    "settings" "quorate.settings"
-    "statefulSet" $set
-    "storageClass" (printf "%s.persistence.volumeClaim.storageClass" $set)
-    "tolerations" (printf "%s.scheduling.tolerations" $set)
-    "topologySpreadConstraints" (printf "%s.scheduling.topologySpreadConstraints" $set) -}}
-{{- range $key, $_ := .Values -}}
-{{- if hasKey $here $key -}}
-{{- fail (printf "%s: is %s in this chart" $key (get $here $key)) -}}
-{{- else if not (has $key $known) -}}
-{{- fail (printf "%s: is no key of this chart, nor of vCluster; deploy/chart/values.yaml has all that are read: correct the name or leave it out" $key) -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* The one store that is on: etcd.embedded or etcd.deploy; anything else ends here, with the way on. */}}
+{{/* The enabled store: etcd.embedded or etcd.deploy. Fails for any other. */}}
 {{- define "quorate.store" -}}
-{{- include "quorate.refuseFormer" . -}}
-{{- include "quorate.refuseUnknown" . -}}
 {{- $on := splitList " " (include "quorate.storesOn" . | trim) -}}
 {{- $first := first $on -}}
+{{- if not (or $first (kindIs "bool" .Values.controlPlane.backingStore.etcd.embedded.enabled)) -}}
+{{- $first = "etcd.embedded" -}}
+{{- end -}}
 {{- if gt (len $on) 1 -}}
-{{- fail (printf "controlPlane.backingStore: %s are enabled; only one store may be: leave one and set enabled: false on the others" (join " and " $on)) -}}
+{{- fail (printf "controlPlane.backingStore: %s are enabled; only one store is allowed, so set enabled: false on the others" (join " and " $on)) -}}
 {{- else if or (eq $first "") (eq $first "database.embedded") -}}
-{{- fail "controlPlane.backingStore: the store is the embedded database, which Quorate does not run; its etcd takes over that data: set controlPlane.backingStore.etcd.embedded.enabled: true" -}}
+{{- fail "controlPlane.backingStore: these values select vCluster's embedded database (SQLite), which Quorate does not run; set only controlPlane.backingStore.etcd.embedded.enabled: true, and etcd will import any SQLite data on the volume" -}}
 {{- else if not (has $first (list "etcd.embedded" "etcd.deploy")) -}}
-{{- fail (printf "controlPlane.backingStore.%s.enabled: this store is run by another program, and nothing is left for Quorate; set it to false and controlPlane.backingStore.etcd.embedded.enabled: true. That etcd starts empty; to bring the data along, see docs/migration.md#into-kubernetes" $first) -}}
+{{- fail (printf "controlPlane.backingStore.%s.enabled: another program runs this store, so this chart has nothing to install; set it to false to use Quorate's etcd. That etcd starts empty; to bring the data along, see docs/migration.md#into-kubernetes" $first) -}}
 {{- end -}}
 {{- $first -}}
 {{- end -}}
@@ -153,7 +107,7 @@ release: {{ .Release.Name }}
 {{- join "," $urls -}}
 {{- end -}}
 
-{{/* Ends here when a cluster would begin empty beside the data of the release's other store. */}}
+{{/* Fails if a cluster would start empty beside the data of the release's other store. */}}
 {{- define "quorate.refuseToForget" -}}
 {{- $space := .Release.Namespace -}}
 {{- $name := include "quorate.name" . -}}
@@ -165,7 +119,7 @@ release: {{ .Release.Name }}
 {{- end -}}
 {{- else if not (or $founded (include "quorate.migrates" .) .Values.quorate.deployedEtcd.abandoned) -}}
 {{- if or (lookup "apps/v1" "StatefulSet" $space (printf "%s-etcd" $name)) (lookup "v1" "PersistentVolumeClaim" $space (printf "data-%s-etcd-0" $name)) -}}
-{{- fail (printf "controlPlane.backingStore.etcd.embedded.enabled: the data of this release is in the deployed etcd, %s-etcd, and this one would begin empty; set controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd: true, or quorate.deployedEtcd.abandoned: true to go on without that data" $name) -}}
+{{- fail (printf "controlPlane.backingStore.etcd.embedded.enabled: the data of this release is in the deployed etcd, %s-etcd, and the embedded etcd would start empty; set controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd: true to copy the data, or quorate.deployedEtcd.abandoned: true to start without it" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -186,6 +140,37 @@ release: {{ .Release.Name }}
 {{- .Values.quorate.deployedEtcd.certificates | default (printf "%s-certs" .Release.Name) -}}
 {{- end -}}
 
+{{/* A Kubernetes quantity in bytes. The API server writes fractions of a byte with the suffix m. */}}
+{{- define "quorate.bytes" -}}
+{{- $units := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18
+    "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
+{{- mulf (trimSuffix $unit (toString .)) (get $units $unit) | int64 -}}
+{{- end -}}
+
+{{/* The size of the claim template named data in a list of them; empty if there is none. */}}
+{{- define "quorate.dataSize" -}}
+{{- range . }}{{ if eq .metadata.name "data" }}{{ .spec.resources.requests.storage }}{{ end }}{{ end -}}
+{{- end -}}
+
+{{/* The size of the data volume. Kubernetes forbids changing it in a StatefulSet, so a larger size that
+     `kubectl quorate resize` has set is kept. */}}
+{{- define "quorate.volumeSize" -}}
+{{- $space := .Release.Namespace -}}
+{{- $name := include "quorate.name" . -}}
+{{- $persistence := .Values.controlPlane.statefulSet.persistence -}}
+{{- $size := include "quorate.dataSize" $persistence.volumeClaimTemplates | default $persistence.volumeClaim.size -}}
+{{- with include "quorate.dataSize" ((lookup "apps/v1" "StatefulSet" $space $name).spec).volumeClaimTemplates -}}
+{{- $growth := sub (include "quorate.bytes" $size) (include "quorate.bytes" .) -}}
+{{- if gt $growth 0 -}}
+{{- fail (printf "controlPlane.statefulSet.persistence: Helm cannot enlarge the volumes from %s to %v; run this first: kubectl quorate resize %s --namespace %s --storage %v" . $size $name $space $size) -}}
+{{- else if lt $growth 0 -}}
+{{- $size = . -}}
+{{- end -}}
+{{- end -}}
+{{- $size -}}
+{{- end -}}
+
 {{/* The claim named data, from a volumeClaim of the values. */}}
 {{- define "quorate.claim" -}}
 - metadata:
@@ -201,8 +186,7 @@ release: {{ .Release.Name }}
         storage: {{ .size }}
 {{- end -}}
 
-{{/* Where pods may run: as `scheduling` says; unsaid, replicas prefer different nodes and zones, and run
-     where there is room rather than not at all. */}}
+{{/* Where pods may run: by default, replicas prefer different nodes and zones but do not require them. */}}
 {{- define "quorate.scheduling" -}}
 {{- with .scheduling.priorityClassName -}}
 priorityClassName: {{ . }}
@@ -265,12 +249,12 @@ topologySpreadConstraints:
     "capabilities" (dict "drop" (list "ALL"))) .) -}}
 {{- end -}}
 
-{{/* What the agent reads as /etc/quorate/vcluster.yaml: of the values, the part that is about it. */}}
+{{/* What the agent reads as /etc/quorate/vcluster.yaml: the values that concern it. */}}
 {{- define "quorate.config" -}}
 {{- $set := .Values.controlPlane.statefulSet -}}
 {{- $config := dict
     "controlPlane" (dict
-      "backingStore" (dict "etcd" (dict "embedded" .Values.controlPlane.backingStore.etcd.embedded))
+      "backingStore" (dict "etcd" (dict "embedded" (merge (dict "enabled" true) .Values.controlPlane.backingStore.etcd.embedded)))
       "statefulSet" (dict
         "highAvailability" (dict "replicas" $set.highAvailability.replicas)
         "scheduling" (dict "podManagementPolicy" $set.scheduling.podManagementPolicy)
@@ -281,7 +265,7 @@ topologySpreadConstraints:
 {{- toYaml $config -}}
 {{- end -}}
 
-{{/* Changes when the agents must read their file anew. Replicas are not part of it: the agents see them
+{{/* Changes when the agents must read their file again. Replicas are not part of it: the agents see them
      in the StatefulSet, and scaling restarts no pod. */}}
 {{- define "quorate.configHash" -}}
 {{- $config := include "quorate.config" . | fromYaml -}}

@@ -5,7 +5,7 @@
 {{- if and $auto.schedule (not $backup.schedule) (not $backup.continuous) }}
 {{- $type := dig "storage" "type" "" $auto }}
 {{- if ne $type "s3" }}
-{{- fail (printf "snapshots.auto.storage.type: %s: Quorate writes to s3, or to a volume by quorate.backup.volumeClaim; set quorate.backup instead" ($type | default "none")) }}
+{{- fail (printf "snapshots.auto.storage.type: %s: only s3 is supported here; to back up to a volume, use quorate.backup" ($type | default "none")) }}
 {{- end }}
 {{- $credential := dig "storage" "s3" "credential" dict $auto }}
 {{- if ne ($credential.secretNamespace | default .Release.Namespace) .Release.Namespace }}
@@ -105,10 +105,10 @@ volumes:
 {{- if or $backup.schedule $backup.continuous }}
 {{- $name := include "quorate.name" . }}
 {{- if ne (include "quorate.store" .) "etcd.embedded" }}
-{{- fail "quorate.backup: needs the etcd of this chart; turn controlPlane.backingStore.etcd.embedded on" }}
+{{- fail "quorate.backup: works only with the embedded etcd; remove it, or switch to controlPlane.backingStore.etcd.embedded" }}
 {{- end }}
 {{- if not $backup.store }}
-{{- fail "quorate.backup.store: where to? Set s3://bucket/prefix, or file:///backup with quorate.backup.volumeClaim" }}
+{{- fail "quorate.backup.store: backups need a destination; set s3://bucket/prefix, or file:///backup with quorate.backup.volumeClaim" }}
 {{- end }}
 {{- if and (hasPrefix "file://" $backup.store) (not $backup.volumeClaim) }}
 {{- fail "quorate.backup.volumeClaim: a file:// store needs a claim, which is mounted at /backup" }}
@@ -118,7 +118,7 @@ volumes:
 {{- end }}
 {{- if $backup.schedule }}
 ---
-# Kubernetes keeps the time: a run that was missed is caught up once, and two never run at once.
+# A missed run is made up for once, and runs never overlap.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

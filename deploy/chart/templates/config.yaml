@@ -9,4 +9,8 @@ metadata:
 data:
   vcluster.yaml: |
     {{- include "quorate.config" . | nindent 4 }}
+  {{- with .Values.quorate.clients }}
+  # The agents reread this file while they run.
+  clients: {{ join " " . | quote }}
+  {{- end }}
 {{- end }}

@@ -1,9 +1,7 @@
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.podDisruptionBudget.enabled }}
 {{- $replicas := int64 .Values.controlPlane.statefulSet.highAvailability.replicas }}
-# One at a time, whatever the size. Of three and more, those that stay are a quorum, and a replica that
-# is not ready may be a voter all the same: it is evicted only while the others are healthy. One or two
-# have no replica to spare: every eviction stops writes until the pod is back, and a budget that forbade
-# it would only let no node drain. There a replica that is not ready is no reason to wait.
+# Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
+# only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

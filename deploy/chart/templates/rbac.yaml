@@ -8,8 +8,7 @@ metadata:
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 ---
-# All that an agent may do, and what for. Objects are named wherever a verb can be narrowed to a name:
-# create never can, list and watch can when they ask for one name by field selector.
+# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -39,11 +38,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # What is done, as people see it: kubectl events.
+  # Events about what the agents do.
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # How a replica is, as conditions of its own pod: kubectl wait. Its name is one of those that replicas may have.
+  # The conditions that each agent sets on its pod.
   - apiGroups: [""]
     resources: [pods/status]
     resourceNames:
@@ -59,6 +58,16 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  {{- with .Values.quorate.clients }}
+  # The certificates of quorate.clients.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames:
+      {{- range . }}
+      - {{ $name }}-client-{{ . }}
+      {{- end }}
+    verbs: [get, update]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,6 +1,6 @@
 {{- if eq (include "quorate.store" .) "etcd.embedded" }}
 {{- $name := include "quorate.name" . }}
-# Gives each pod its name in DNS, before it is ready: members must find each other to become so.
+# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -2,6 +2,7 @@
 {{- $name := include "quorate.name" . }}
 {{- $set := .Values.controlPlane.statefulSet }}
 {{- $claim := $set.persistence.volumeClaim }}
+{{- $size := include "quorate.volumeSize" . }}
 {{- $beside := .Values.quorate.controlPlane }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -33,9 +34,13 @@ spec:
     whenScaled: Retain
   volumeClaimTemplates:
     {{- if $set.persistence.volumeClaimTemplates }}
-    {{- toYaml $set.persistence.volumeClaimTemplates | nindent 4 }}
+    {{- $templates := deepCopy $set.persistence.volumeClaimTemplates }}
+    {{- range $templates }}
+    {{- if eq .metadata.name "data" }}{{ $_ := set .spec.resources.requests "storage" $size }}{{ end }}
+    {{- end }}
+    {{- toYaml $templates | nindent 4 }}
     {{- else }}
-    {{- include "quorate.claim" $claim | nindent 4 }}
+    {{- include "quorate.claim" (merge (dict "size" $size) $claim) | nindent 4 }}
     {{- end }}
   {{- end }}
   template:
@@ -54,8 +59,7 @@ spec:
       # The account's token is for the agent's container alone, which mounts it below.
       automountServiceAccountToken: false
       enableServiceLinks: {{ $set.enableServiceLinks }}
-      # A member that is scaled away is removed from the cluster in this time, one that is only
-      # restarted hands leadership over. A control plane is stopped in its first seconds.
+      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
       terminationGracePeriodSeconds: 60
       {{- with .Values.quorate.image.pullSecrets }}
       imagePullSecrets:
@@ -91,6 +95,11 @@ spec:
                   fieldPath: metadata.uid
             - name: QUORATE_SERVICE
               value: {{ $name }}-headless
+            {{- if include "quorate.claimed" . }}
+            # The agent derives etcd's quota from it.
+            - name: QUORATE_VOLUME_SIZE
+              value: {{ $size | quote }}
+            {{- end }}
             # For etcdctl in this container.
             - name: ETCDCTL_CACERT
               value: /data/pki/etcd/ca.crt
@@ -177,8 +186,8 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if $beside.command }}
-        # As another user, without the volume, the account and the agent's socket: programs that call the control plane
-        # may find a hole in it. The agent says when it runs, and puts a client's certificate of etcd beside its socket.
+        # Runs as another user and without the data volume, the token or the agent's socket, in case it is compromised.
+        # The agent decides when it runs and gives it a client certificate for etcd.
         - name: control-plane
           image: {{ include "quorate.image" . | quote }}
           imagePullPolicy: {{ .Values.quorate.image.pullPolicy }}

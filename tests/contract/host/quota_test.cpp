@@ -34,6 +34,14 @@ TEST(Quota, OfASmallVolumeLeavesRoomForACopyAndTheLogs) {
     EXPECT_THAT(quota_for(mib(4608), {}).arguments, IsEmpty());
 }
 
+TEST(Quota, GrowsWithTheClaimAsFarAsTheVolumeHasRoom) {
+    EXPECT_THAT(quota_for(gib(500), {}, gib(5)).arguments, IsEmpty());
+    EXPECT_THAT(quota_for(gib(500), {}, gib(10)).arguments, ElementsAre(flag(gib(4))));
+    EXPECT_THAT(quota_for(gib(500), {}, gib(100)).arguments, ElementsAre(flag(gib(8))));
+    EXPECT_THAT(quota_for(gib(5), {}, gib(20)).arguments, ElementsAre(flag(mib(2304))));
+    EXPECT_THAT(quota_for(gib(20), {flag(gib(1))}, gib(20)).arguments, IsEmpty());
+}
+
 TEST(Quota, ThatWasNamedIsKept) {
     for (const Bytes named : {mib(100), gib(2), gib(64)})
         EXPECT_THAT(quota_for(gib(5), {flag(named)}).arguments, IsEmpty());

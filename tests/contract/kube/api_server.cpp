@@ -18,7 +18,10 @@ std::filesystem::path ApiServer::program() {
     return {};
 }
 
-ApiServer::ApiServer() : etcd_({1, etcd::test::Wire::plain, {}}) {
+ApiServer::ApiServer(std::vector<std::string> etcd_flags)
+    : etcd_({etcd_flags.empty() ? 1 : 0, etcd::test::Wire::plain, {}}),
+      etcd_flags_(std::move(etcd_flags)) {
+    if (etcd_flags_.empty()) etcd_flags_ = {"--etcd-servers=" + etcd_.at(0).endpoint().client_url};
     if (const auto made = pki::ensure_pki(dir_ / "pki", {"localhost", "127.0.0.1"}); !made)
         throw std::runtime_error(made.error().what);
     std::ofstream(dir_ / "tokens.csv") << "admin-token,admin,1,\"system:masters\"\n"
@@ -31,20 +34,23 @@ ApiServer::ApiServer() : etcd_({1, etcd::test::Wire::plain, {}}) {
 
 void ApiServer::start() {
     const auto pki = dir_ / "pki";
-    Process::start({program(), "--etcd-servers=" + etcd_.at(0).endpoint().client_url,
-                    "--bind-address=127.0.0.1",
-                    "--advertise-address=192.0.2.1",  // RFC 5737: never reached
-                    "--endpoint-reconciler-type=none",
-                    "--secure-port=" + server_.substr(server_.rfind(':') + 1),
-                    "--tls-cert-file=" + (pki / "peer.crt").string(),
-                    "--tls-private-key-file=" + (pki / "peer.key").string(),
-                    "--client-ca-file=" + (pki / "ca.crt").string(),
-                    "--token-auth-file=" + (dir_ / "tokens.csv").string(),
-                    "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
-                    "--service-account-issuer=https://kubernetes.default.svc",
-                    "--service-account-key-file=" + (pki / "peer.crt").string(),
-                    "--service-account-signing-key-file=" + (pki / "peer.key").string()},
-                   dir_ / "apiserver.log");
+    std::vector<std::string> command{
+        program(),
+        "--bind-address=127.0.0.1",
+        "--advertise-address=192.0.2.1",  // RFC 5737: never reached
+        "--endpoint-reconciler-type=none",
+        "--secure-port=" + server_.substr(server_.rfind(':') + 1),
+        "--tls-cert-file=" + (pki / "peer.crt").string(),
+        "--tls-private-key-file=" + (pki / "peer.key").string(),
+        "--client-ca-file=" + (pki / "ca.crt").string(),
+        "--token-auth-file=" + (dir_ / "tokens.csv").string(),
+        "--authorization-mode=RBAC",
+        "--service-cluster-ip-range=10.96.0.0/16",
+        "--service-account-issuer=https://kubernetes.default.svc",
+        "--service-account-key-file=" + (pki / "peer.crt").string(),
+        "--service-account-signing-key-file=" + (pki / "peer.key").string()};
+    command.insert(command.end(), etcd_flags_.begin(), etcd_flags_.end());
+    Process::start(command, dir_ / "apiserver.log");
     const auto asked = client();
     const auto ready_or_ended = [&] {
         // Its namespaces are created a moment after the first answer.

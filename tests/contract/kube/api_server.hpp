@@ -25,7 +25,8 @@ class ApiServer : public quorate::test::Process {
     // The path of kube-apiserver; empty: it is not on this machine.
     static std::filesystem::path program();
 
-    ApiServer();              // returns when it is ready; throws if that fails
+    // Returns when it is ready; throws if that fails. `etcd_flags`: to use another etcd.
+    explicit ApiServer(std::vector<std::string> etcd_flags = {});
     ~ApiServer() { kill(); }  // before its etcd
 
     // Access as an administrator, or as another user without any rights.
@@ -37,6 +38,7 @@ class ApiServer : public quorate::test::Process {
   private:
     quorate::test::TempDir dir_;
     etcd::test::Cluster etcd_;
+    std::vector<std::string> etcd_flags_;
     std::string server_;
 };
 

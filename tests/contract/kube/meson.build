@@ -12,3 +12,10 @@ test('kubectl', executable('kubectl_test', 'admission_test.cpp', 'kubectl_test.c
   env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_ROOT': source_root},
   depends: quorate,
   suite: 'contract', timeout: 600)
+
+test('helm-release', executable('release_test', 'release_test.cpp', include_directories: root,
+  link_with: api_server,
+  dependencies: [gtest_main, gmock, json, threads]),
+  env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_ROOT': source_root},
+  depends: quorate,
+  suite: 'contract', timeout: 600)

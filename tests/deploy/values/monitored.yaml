@@ -5,6 +5,7 @@ controlPlane:
     highAvailability: {replicas: 5}
     persistence: {addVolumes: [{name: extra, emptyDir: {}}]}
 quorate:
+  clients: [vcluster]
   controlPlane:
     command: [kube-apiserver, --secure-port=8443, --advertise-address=$(POD_IP)]
     env: [{name: LOG_LEVEL, value: "2"}, {name: TOKEN, valueFrom: {secretKeyRef: {name: token, key: token}}}]

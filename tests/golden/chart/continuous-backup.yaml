@@ -55,10 +55,8 @@ spec:
               app.kubernetes.io/name: prometheus
 ---
 # Source: quorate/templates/pdb.yaml
-# One at a time, whatever the size. Of three and more, those that stay are a quorum, and a replica that
-# is not ready may be a voter all the same: it is evicted only while the others are healthy. One or two
-# have no replica to spare: every eviction stops writes until the pod is back, and a budget that forbade
-# it would only let no node drain. There a replica that is not ready is no reason to wait.
+# Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
+# only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -128,8 +126,7 @@ data:
       settings: {}
 ---
 # Source: quorate/templates/rbac.yaml
-# All that an agent may do, and what for. Objects are named wherever a verb can be narrowed to a name:
-# create never can, list and watch can when they ask for one name by field selector.
+# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -163,11 +160,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # What is done, as people see it: kubectl events.
+  # Events about what the agents do.
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # How a replica is, as conditions of its own pod: kubectl wait. Its name is one of those that replicas may have.
+  # The conditions that each agent sets on its pod.
   - apiGroups: [""]
     resources: [pods/status]
     resourceNames:
@@ -212,7 +209,7 @@ subjects:
     namespace: ns
 ---
 # Source: quorate/templates/services.yaml
-# Gives each pod its name in DNS, before it is ready: members must find each other to become so.
+# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -409,8 +406,7 @@ spec:
       # The account's token is for the agent's container alone, which mounts it below.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A member that is scaled away is removed from the cluster in this time, one that is only
-      # restarted hands leadership over. A control plane is stopped in its first seconds.
+      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
       terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
@@ -462,6 +458,9 @@ spec:
                   fieldPath: metadata.uid
             - name: QUORATE_SERVICE
               value: q-headless
+            # The agent derives etcd's quota from it.
+            - name: QUORATE_VOLUME_SIZE
+              value: "5Gi"
             # For etcdctl in this container.
             - name: ETCDCTL_CACERT
               value: /data/pki/etcd/ca.crt
@@ -590,8 +589,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: etcd ns/q has no quorum of ready members
-            description: "Nothing can be written. kubectl exec -n ns q-0 -- quorate status says what is known."
+            summary: "Too few replicas of ns/q are ready for a quorum"
+            description: "Writes are probably failing. Quorate restarts failed members, and asks before any step that could lose data. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateSilent
           expr: |-
             absent(quorate_ready{namespace="ns", job="q-headless"})
@@ -600,75 +599,84 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: no agent of etcd ns/q can be asked
+            summary: "Prometheus gets no metrics from ns/q"
+            description: "Either no pod is running, so Quorate can repair nothing, or scrapes are blocked (quorate.monitoring.serviceMonitor.from). To see which, run: kubectl quorate status q --namespace ns"
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{namespace="ns", job="q-headless"}) == 1
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: replica {{ $labels.replica }} of ns/q waits for a person
-            description: "quorate status says why and what to do. Its data is kept."
+            summary: "Replica {{ $labels.replica }} of ns/q needs your help"
+            description: "Quorate cannot repair this replica safely, so it keeps the data and waits. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: replica {{ $labels.replica }} of ns/q is not ready for ten minutes
+            summary: "Replica {{ $labels.replica }} of ns/q has not been ready for 10 minutes"
+            description: "Quorate restarts or replaces a failed member when that is safe, but this one has not recovered. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateReplicasMissing
           expr: count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: fewer agents of ns/q run than are desired
+            summary: "ns/q has had too few running pods for 10 minutes"
+            description: "Quorate waits for Kubernetes to start them. To see which are missing and why, run: kubectl quorate status q --namespace ns"
         - alert: QuorateChangeTakesLong
           expr: max(quorate_authority{namespace="ns", job="q-headless"}) == 1
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: a change of the members of ns/q does not end
+            summary: "A membership change or repair in ns/q has lasted 30 minutes"
+            description: "Quorate is still working on it. To see what it is waiting for, run: kubectl quorate status q --namespace ns"
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: etcd of replica {{ $labels.replica }} of ns/q ended more than three times in 15 minutes
+            summary: "Replica {{ $labels.replica }} of ns/q: etcd exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateControlPlaneKeepsExiting
           expr: changes(quorate_control_plane_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: the control plane of replica {{ $labels.replica }} of ns/q ended more than three times in 15 minutes
+            summary: "Replica {{ $labels.replica }} of ns/q: the control plane exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. Read its log: kubectl logs q-{{ $labels.replica }} --namespace ns --container control-plane"
         - alert: QuorateCertificateExpires
           expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{namespace="ns", job="q-headless"}) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
-            summary: certificate {{ $labels.certificate }} of replica {{ $labels.replica }} of ns/q expires within 30 days and was not renewed
+            summary: "Replica {{ $labels.replica }} of ns/q: {{ $labels.certificate }}.crt expires within 30 days"
+            description: "New connections will then fail. Quorate keeps trying to renew certificates, but you must replace ca.crt yourself. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateReportsRefused
           expr: sum by (reason) (increase(quorate_peer_reports_refused_total{namespace="ns", job="q-headless"}[15m])) > 0
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: agents of ns/q refuse each other's reports ({{ $labels.reason }})
+            summary: "The agents of ns/q reject each other's reports ({{ $labels.reason }})"
+            description: "Quorate ignores these reports, which can delay repairs. Check that all pods have the same image and certificate authority: kubectl quorate certificates list q --namespace ns"
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{namespace="ns", job="q-headless",rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
-            summary: another program deleted or changed the cluster record of ns/q; the agents wrote theirs again
+            summary: "Another program changed or deleted the cluster record of ns/q"
+            description: "Quorate has written it again. Exclude the ConfigMap q-record from GitOps and restore tools, or set quorate.admissionPolicy.enabled: true."
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: the agent of replica {{ $labels.replica }} of ns/q gets no reports from other agents
-            description: "Its etcd serves all the same, but a disk that went back in time may go unnoticed. Look whether the pods reach each other on port 2382, and what the agent's log says of reports."
+            summary: "Replica {{ $labels.replica }} of ns/q gets no reports from other agents"
+            description: "Quorate keeps etcd running, but may not notice a volume that was rolled back. Check that the pods can reach each other on port 2382, and read the log: kubectl logs q-{{ $labels.replica }} --namespace ns"
         - alert: QuorateBackupBehind
           expr: |-
             time() - max(quorate_backup_stored_timestamp_seconds{namespace="ns", job="ns/q-backup"}) > 300
@@ -677,29 +685,30 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: the continuous backup of ns/q has been behind for ten minutes
-            description: "If all volumes were lost now, the changes since then would be lost too. kubectl logs -n ns deployment/q-backup says why."
+            summary: "The continuous backup of ns/q is at least 10 minutes behind, or not running"
+            description: "Recent writes exist only on the volumes. Quorate catches up once it can reach etcd and the store. For the cause, run: kubectl logs deployment/q-backup --namespace ns"
         - alert: QuorateBackupUnproven
           expr: time() - max(quorate_backup_proven_timestamp_seconds{namespace="ns", job="ns/q-backup"}) > 3600
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: the continuous backup of ns/q was not compared with a member for an hour
+            summary: "The continuous backup of ns/q has not been verified for an hour"
+            description: "Quorate keeps trying to compare it with a member. For the cause, run: kubectl logs deployment/q-backup --namespace ns"
         - alert: QuorateBackupDrillFailed
           expr: max(quorate_backup_drill_failed{namespace="ns", job="ns/q-backup"}) == 1
           labels:
             severity: warning
           annotations:
-            summary: the last drill could not restore the continuous backup of ns/q
-            description: "kubectl logs -n ns deployment/q-backup says why, and how to try it by hand."
+            summary: "The last test restore of the backup of ns/q failed"
+            description: "Backups continue, but may be unusable. For the cause, run: kubectl logs deployment/q-backup --namespace ns"
         - alert: QuorateBackupShrank
           expr: max(quorate_backup_snapshot_bytes{namespace="ns", job="ns/q-backup"}) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{namespace="ns", job="ns/q-backup"}[3d]))
           labels:
             severity: warning
           annotations:
-            summary: the last snapshot of ns/q is less than half as large as one of the last three days
-            description: "Look whether objects were deleted by mistake, before the older snapshots are deleted."
+            summary: "Snapshots of ns/q have shrunk by more than half in 3 days"
+            description: "Quorate still deletes old snapshots as quorate.backup.keep says. Before it does, check whether keys were deleted by mistake."
 ---
 # Source: quorate/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1

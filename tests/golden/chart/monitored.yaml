@@ -58,10 +58,8 @@ spec:
         - port: 8443
 ---
 # Source: quorate/templates/pdb.yaml
-# One at a time, whatever the size. Of three and more, those that stay are a quorum, and a replica that
-# is not ready may be a voter all the same: it is evicted only while the others are healthy. One or two
-# have no replica to spare: every eviction stops writes until the pod is back, and a budget that forbade
-# it would only let no node drain. There a replica that is not ready is no reason to wait.
+# Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
+# only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -129,6 +127,8 @@ data:
     quorate:
       etcd: ""
       settings: {}
+  # The agents reread this file while they run.
+  clients: "vcluster"
 ---
 # Source: quorate/templates/monitoring/dashboard.yaml
 apiVersion: v1
@@ -537,8 +537,7 @@ data:
     }
 ---
 # Source: quorate/templates/rbac.yaml
-# All that an agent may do, and what for. Objects are named wherever a verb can be narrowed to a name:
-# create never can, list and watch can when they ask for one name by field selector.
+# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -572,11 +571,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # What is done, as people see it: kubectl events.
+  # Events about what the agents do.
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # How a replica is, as conditions of its own pod: kubectl wait. Its name is one of those that replicas may have.
+  # The conditions that each agent sets on its pod.
   - apiGroups: [""]
     resources: [pods/status]
     resourceNames:
@@ -598,6 +597,12 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  # The certificates of quorate.clients.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames:
+      - q-client-vcluster
+    verbs: [get, update]
 ---
 # Source: quorate/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -621,7 +626,7 @@ subjects:
     namespace: ns
 ---
 # Source: quorate/templates/services.yaml
-# Gives each pod its name in DNS, before it is ready: members must find each other to become so.
+# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -734,8 +739,7 @@ spec:
       # The account's token is for the agent's container alone, which mounts it below.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A member that is scaled away is removed from the cluster in this time, one that is only
-      # restarted hands leadership over. A control plane is stopped in its first seconds.
+      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
       terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
@@ -790,6 +794,9 @@ spec:
                   fieldPath: metadata.uid
             - name: QUORATE_SERVICE
               value: q-headless
+            # The agent derives etcd's quota from it.
+            - name: QUORATE_VOLUME_SIZE
+              value: "5Gi"
             # For etcdctl in this container.
             - name: ETCDCTL_CACERT
               value: /data/pki/etcd/ca.crt
@@ -854,8 +861,8 @@ spec:
               readOnly: true
             - name: control-plane
               mountPath: /run/control-plane
-        # As another user, without the volume, the account and the agent's socket: programs that call the control plane
-        # may find a hole in it. The agent says when it runs, and puts a client's certificate of etcd beside its socket.
+        # Runs as another user and without the data volume, the token or the agent's socket, in case it is compromised.
+        # The agent decides when it runs and gives it a client certificate for etcd.
         - name: control-plane
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
@@ -975,8 +982,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: etcd ns/q has no quorum of ready members
-            description: "Nothing can be written. kubectl exec -n ns q-0 -- quorate status says what is known."
+            summary: "Too few replicas of ns/q are ready for a quorum"
+            description: "Writes are probably failing. Quorate restarts failed members, and asks before any step that could lose data. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateSilent
           expr: |-
             absent(quorate_ready{namespace="ns", job="q-headless"})
@@ -985,75 +992,84 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: no agent of etcd ns/q can be asked
+            summary: "Prometheus gets no metrics from ns/q"
+            description: "Either no pod is running, so Quorate can repair nothing, or scrapes are blocked (quorate.monitoring.serviceMonitor.from). To see which, run: kubectl quorate status q --namespace ns"
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{namespace="ns", job="q-headless"}) == 1
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: replica {{ $labels.replica }} of ns/q waits for a person
-            description: "quorate status says why and what to do. Its data is kept."
+            summary: "Replica {{ $labels.replica }} of ns/q needs your help"
+            description: "Quorate cannot repair this replica safely, so it keeps the data and waits. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: replica {{ $labels.replica }} of ns/q is not ready for ten minutes
+            summary: "Replica {{ $labels.replica }} of ns/q has not been ready for 10 minutes"
+            description: "Quorate restarts or replaces a failed member when that is safe, but this one has not recovered. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateReplicasMissing
           expr: count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: fewer agents of ns/q run than are desired
+            summary: "ns/q has had too few running pods for 10 minutes"
+            description: "Quorate waits for Kubernetes to start them. To see which are missing and why, run: kubectl quorate status q --namespace ns"
         - alert: QuorateChangeTakesLong
           expr: max(quorate_authority{namespace="ns", job="q-headless"}) == 1
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: a change of the members of ns/q does not end
+            summary: "A membership change or repair in ns/q has lasted 30 minutes"
+            description: "Quorate is still working on it. To see what it is waiting for, run: kubectl quorate status q --namespace ns"
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: etcd of replica {{ $labels.replica }} of ns/q ended more than three times in 15 minutes
+            summary: "Replica {{ $labels.replica }} of ns/q: etcd exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateControlPlaneKeepsExiting
           expr: changes(quorate_control_plane_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: the control plane of replica {{ $labels.replica }} of ns/q ended more than three times in 15 minutes
+            summary: "Replica {{ $labels.replica }} of ns/q: the control plane exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. Read its log: kubectl logs q-{{ $labels.replica }} --namespace ns --container control-plane"
         - alert: QuorateCertificateExpires
           expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{namespace="ns", job="q-headless"}) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
-            summary: certificate {{ $labels.certificate }} of replica {{ $labels.replica }} of ns/q expires within 30 days and was not renewed
+            summary: "Replica {{ $labels.replica }} of ns/q: {{ $labels.certificate }}.crt expires within 30 days"
+            description: "New connections will then fail. Quorate keeps trying to renew certificates, but you must replace ca.crt yourself. For the cause and the next step, run: kubectl quorate status q --namespace ns"
         - alert: QuorateReportsRefused
           expr: sum by (reason) (increase(quorate_peer_reports_refused_total{namespace="ns", job="q-headless"}[15m])) > 0
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: agents of ns/q refuse each other's reports ({{ $labels.reason }})
+            summary: "The agents of ns/q reject each other's reports ({{ $labels.reason }})"
+            description: "Quorate ignores these reports, which can delay repairs. Check that all pods have the same image and certificate authority: kubectl quorate certificates list q --namespace ns"
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{namespace="ns", job="q-headless",rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
-            summary: another program deleted or changed the cluster record of ns/q; the agents wrote theirs again
+            summary: "Another program changed or deleted the cluster record of ns/q"
+            description: "Quorate has written it again. Exclude the ConfigMap q-record from GitOps and restore tools, or set quorate.admissionPolicy.enabled: true."
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: the agent of replica {{ $labels.replica }} of ns/q gets no reports from other agents
-            description: "Its etcd serves all the same, but a disk that went back in time may go unnoticed. Look whether the pods reach each other on port 2382, and what the agent's log says of reports."
+            summary: "Replica {{ $labels.replica }} of ns/q gets no reports from other agents"
+            description: "Quorate keeps etcd running, but may not notice a volume that was rolled back. Check that the pods can reach each other on port 2382, and read the log: kubectl logs q-{{ $labels.replica }} --namespace ns"
 ---
 # Source: quorate/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -68,10 +68,8 @@ spec:
           cidr: 10.0.0.0/8
 ---
 # Source: quorate/templates/pdb.yaml
-# One at a time, whatever the size. Of three and more, those that stay are a quorum, and a replica that
-# is not ready may be a voter all the same: it is evicted only while the others are healthy. One or two
-# have no replica to spare: every eviction stops writes until the pod is back, and a budget that forbade
-# it would only let no node drain. There a replica that is not ready is no reason to wait.
+# Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
+# only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -143,8 +141,7 @@ data:
         unresponsive_after: 5m
 ---
 # Source: quorate/templates/rbac.yaml
-# All that an agent may do, and what for. Objects are named wherever a verb can be narrowed to a name:
-# create never can, list and watch can when they ask for one name by field selector.
+# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -178,11 +175,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # What is done, as people see it: kubectl events.
+  # Events about what the agents do.
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # How a replica is, as conditions of its own pod: kubectl wait. Its name is one of those that replicas may have.
+  # The conditions that each agent sets on its pod.
   - apiGroups: [""]
     resources: [pods/status]
     resourceNames:
@@ -227,7 +224,7 @@ subjects:
     namespace: ns
 ---
 # Source: quorate/templates/services.yaml
-# Gives each pod its name in DNS, before it is ready: members must find each other to become so.
+# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -343,8 +340,7 @@ spec:
       # The account's token is for the agent's container alone, which mounts it below.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A member that is scaled away is removed from the cluster in this time, one that is only
-      # restarted hands leadership over. A control plane is stopped in its first seconds.
+      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
       terminationGracePeriodSeconds: 60
       imagePullSecrets:
         - name: pull
@@ -388,6 +384,9 @@ spec:
                   fieldPath: metadata.uid
             - name: QUORATE_SERVICE
               value: q-headless
+            # The agent derives etcd's quota from it.
+            - name: QUORATE_VOLUME_SIZE
+              value: "20Gi"
             # For etcdctl in this container.
             - name: ETCDCTL_CACERT
               value: /data/pki/etcd/ca.crt

@@ -92,8 +92,7 @@ data:
       settings: {}
 ---
 # Source: quorate/templates/rbac.yaml
-# All that an agent may do, and what for. Objects are named wherever a verb can be narrowed to a name:
-# create never can, list and watch can when they ask for one name by field selector.
+# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -127,11 +126,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # What is done, as people see it: kubectl events.
+  # Events about what the agents do.
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # How a replica is, as conditions of its own pod: kubectl wait. Its name is one of those that replicas may have.
+  # The conditions that each agent sets on its pod.
   - apiGroups: [""]
     resources: [pods/status]
     resourceNames:
@@ -176,7 +175,7 @@ subjects:
     namespace: ns
 ---
 # Source: quorate/templates/services.yaml
-# Gives each pod its name in DNS, before it is ready: members must find each other to become so.
+# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -274,8 +273,7 @@ spec:
       # The account's token is for the agent's container alone, which mounts it below.
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A member that is scaled away is removed from the cluster in this time, one that is only
-      # restarted hands leadership over. A control plane is stopped in its first seconds.
+      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
       terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:

@@ -21,6 +21,7 @@ void add_verbs(const Verb& program) {
     add_journal(program, Reach::by_kubectl);
     add_replay(program);
     kubectl::add_policy(program);
+    kubectl::add_resize(program);
     kubectl::add_pause(program);
     kubectl::add_snapshot(program);
     kubectl::add_restore(program);

@@ -41,7 +41,7 @@ Json made_again(const Json& statefulset, const std::string& policy) {
          {"creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp", "generation",
           "managedFields", "resourceVersion", "selfLink", "uid"})
         metadata.erase(written_by_the_api);
-    object["spec"]["podManagementPolicy"] = policy;
+    if (!policy.empty()) object["spec"]["podManagementPolicy"] = policy;
     return object;
 }
 

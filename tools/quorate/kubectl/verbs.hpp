@@ -10,5 +10,6 @@ void add_policy(const Verb& program);
 void add_pause(const Verb& program);  // and resume
 void add_snapshot(const Verb& program);
 void add_restore(const Verb& program);
+void add_resize(const Verb& program);
 
 }  // namespace quorate::cli::kubectl

@@ -8,8 +8,8 @@
 {{- end }}
 {{- end }}
 {{- $days := 3650 }}
-# Made once, by the first install, and neither changed by an upgrade nor taken away by an uninstall: the
-# volumes outlive it as well. Delete it and upgrade to have new ones.
+# Created by the first install and kept across upgrades and uninstalls, like the volumes. For new certificates,
+# delete it and run helm upgrade.
 apiVersion: v1
 kind: Secret
 metadata:

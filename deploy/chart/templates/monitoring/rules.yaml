@@ -1,6 +1,11 @@
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.monitoring.rules.enabled }}
 {{- $name := include "quorate.name" . }}
 {{- $of := printf "namespace=%q, job=\"%s-headless\"" .Release.Namespace $name }}
+{{- $cluster := printf "%s/%s" .Release.Namespace $name }}
+{{- $replica := printf "Replica {{ $labels.replica }} of %s" $cluster }}
+{{- $target := printf "%s --namespace %s" $name .Release.Namespace }}
+{{- $pod := printf "%s-{{ $labels.replica }} --namespace %s" $name .Release.Namespace }}
+{{- $backupLog := printf "kubectl logs deployment/%s-backup --namespace %s" $name .Release.Namespace }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -23,8 +28,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: etcd {{ .Release.Namespace }}/{{ $name }} has no quorum of ready members
-            description: "Nothing can be written. kubectl exec -n {{ .Release.Namespace }} {{ $name }}-0 -- quorate status says what is known."
+            summary: "Too few replicas of {{ $cluster }} are ready for a quorum"
+            description: "Writes are probably failing. Quorate restarts failed members, and asks before any step that could lose data. For the cause and the next step, run: kubectl quorate status {{ $target }}"
         - alert: QuorateSilent
           expr: |-
             absent(quorate_ready{ {{- $of -}} })
@@ -33,75 +38,84 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: no agent of etcd {{ .Release.Namespace }}/{{ $name }} can be asked
+            summary: "Prometheus gets no metrics from {{ $cluster }}"
+            description: "Either no pod is running, so Quorate can repair nothing, or scrapes are blocked (quorate.monitoring.serviceMonitor.from). To see which, run: kubectl quorate status {{ $target }}"
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{ {{- $of -}} }) == 1
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} waits for a person
-            description: "quorate status says why and what to do. Its data is kept."
+            summary: "{{ $replica }} needs your help"
+            description: "Quorate cannot repair this replica safely, so it keeps the data and waits. For the cause and the next step, run: kubectl quorate status {{ $target }}"
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{ {{- $of -}} }) == 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} is not ready for ten minutes
+            summary: "{{ $replica }} has not been ready for 10 minutes"
+            description: "Quorate restarts or replaces a failed member when that is safe, but this one has not recovered. For the cause and the next step, run: kubectl quorate status {{ $target }}"
         - alert: QuorateReplicasMissing
           expr: count(quorate_ready{ {{- $of -}} }) < max(quorate_desired_replicas{ {{- $of -}} })
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: fewer agents of {{ .Release.Namespace }}/{{ $name }} run than are desired
+            summary: "{{ $cluster }} has had too few running pods for 10 minutes"
+            description: "Quorate waits for Kubernetes to start them. To see which are missing and why, run: kubectl quorate status {{ $target }}"
         - alert: QuorateChangeTakesLong
           expr: max(quorate_authority{ {{- $of -}} }) == 1
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: a change of the members of {{ .Release.Namespace }}/{{ $name }} does not end
+            summary: "A membership change or repair in {{ $cluster }} has lasted 30 minutes"
+            description: "Quorate is still working on it. To see what it is waiting for, run: kubectl quorate status {{ $target }}"
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{ {{- $of -}} }[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: etcd of replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} ended more than three times in 15 minutes
+            summary: "{{ $replica }}: etcd exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. For the cause and the next step, run: kubectl quorate status {{ $target }}"
         - alert: QuorateControlPlaneKeepsExiting
           expr: changes(quorate_control_plane_exits{ {{- $of -}} }[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: the control plane of replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} ended more than three times in 15 minutes
+            summary: "{{ $replica }}: the control plane exited more than 3 times in 15 minutes"
+            description: "Quorate restarts it each time. Read its log: kubectl logs {{ $pod }} --container control-plane"
         - alert: QuorateCertificateExpires
           expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{ {{- $of -}} }) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
-            summary: certificate {{ "{{ $labels.certificate }}" }} of replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} expires within 30 days and was not renewed
+            summary: "{{ $replica }}: {{ "{{ $labels.certificate }}" }}.crt expires within 30 days"
+            description: "New connections will then fail. Quorate keeps trying to renew certificates, but you must replace ca.crt yourself. For the cause and the next step, run: kubectl quorate status {{ $target }}"
         - alert: QuorateReportsRefused
           expr: sum by (reason) (increase(quorate_peer_reports_refused_total{ {{- $of -}} }[15m])) > 0
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: agents of {{ .Release.Namespace }}/{{ $name }} refuse each other's reports ({{ "{{ $labels.reason }}" }})
+            summary: "The agents of {{ $cluster }} reject each other's reports ({{ "{{ $labels.reason }}" }})"
+            description: "Quorate ignores these reports, which can delay repairs. Check that all pods have the same image and certificate authority: kubectl quorate certificates list {{ $target }}"
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{ {{- $of -}} ,rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
-            summary: another program deleted or changed the cluster record of {{ .Release.Namespace }}/{{ $name }}; the agents wrote theirs again
+            summary: "Another program changed or deleted the cluster record of {{ $cluster }}"
+            description: "Quorate has written it again. Exclude the ConfigMap {{ $name }}-record from GitOps and restore tools, or set quorate.admissionPolicy.enabled: true."
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{ {{- $of -}} }) > 300
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: the agent of replica {{ "{{ $labels.replica }}" }} of {{ .Release.Namespace }}/{{ $name }} gets no reports from other agents
-            description: "Its etcd serves all the same, but a disk that went back in time may go unnoticed. Look whether the pods reach each other on port 2382, and what the agent's log says of reports."
+            summary: "{{ $replica }} gets no reports from other agents"
+            description: "Quorate keeps etcd running, but may not notice a volume that was rolled back. Check that the pods can reach each other on port 2382, and read the log: kubectl logs {{ $pod }}"
         {{- if .Values.quorate.backup.continuous }}
         {{- $backup := printf "namespace=%q, job=\"%s/%s-backup\"" .Release.Namespace .Release.Namespace $name }}
         - alert: QuorateBackupBehind
@@ -112,28 +126,29 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: the continuous backup of {{ .Release.Namespace }}/{{ $name }} has been behind for ten minutes
-            description: "If all volumes were lost now, the changes since then would be lost too. kubectl logs -n {{ .Release.Namespace }} deployment/{{ $name }}-backup says why."
+            summary: "The continuous backup of {{ $cluster }} is at least 10 minutes behind, or not running"
+            description: "Recent writes exist only on the volumes. Quorate catches up once it can reach etcd and the store. For the cause, run: {{ $backupLog }}"
         - alert: QuorateBackupUnproven
           expr: time() - max(quorate_backup_proven_timestamp_seconds{ {{- $backup -}} }) > 3600
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: the continuous backup of {{ .Release.Namespace }}/{{ $name }} was not compared with a member for an hour
+            summary: "The continuous backup of {{ $cluster }} has not been verified for an hour"
+            description: "Quorate keeps trying to compare it with a member. For the cause, run: {{ $backupLog }}"
         - alert: QuorateBackupDrillFailed
           expr: max(quorate_backup_drill_failed{ {{- $backup -}} }) == 1
           labels:
             severity: warning
           annotations:
-            summary: the last drill could not restore the continuous backup of {{ .Release.Namespace }}/{{ $name }}
-            description: "kubectl logs -n {{ .Release.Namespace }} deployment/{{ $name }}-backup says why, and how to try it by hand."
+            summary: "The last test restore of the backup of {{ $cluster }} failed"
+            description: "Backups continue, but may be unusable. For the cause, run: {{ $backupLog }}"
         - alert: QuorateBackupShrank
           expr: max(quorate_backup_snapshot_bytes{ {{- $backup -}} }) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{ {{- $backup -}} }[3d]))
           labels:
             severity: warning
           annotations:
-            summary: the last snapshot of {{ .Release.Namespace }}/{{ $name }} is less than half as large as one of the last three days
-            description: "Look whether objects were deleted by mistake, before the older snapshots are deleted."
+            summary: "Snapshots of {{ $cluster }} have shrunk by more than half in 3 days"
+            description: "Quorate still deletes old snapshots as quorate.backup.keep says. Before it does, check whether keys were deleted by mistake."
         {{- end }}
 {{- end }}

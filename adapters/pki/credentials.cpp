@@ -1,0 +1,41 @@
+#include "adapters/pki/credentials.hpp"
+
+#include <utility>
+
+#include "adapters/pki/x509.hpp"
+
+namespace quorate::pki {
+namespace {
+
+bool can_be_kept(const Credentials& held, const std::string& name, X509* signer, Instant now) {
+    const auto certificates = certificates_in(held.certificate);
+    const Key key = key_in(held.key);
+    if (certificates.empty() || !key) return false;
+    X509* certificate = certificates.front().get();
+    return belong_together(certificate, key.get()) && signed_by(certificate, signer) &&
+           common_name_of(certificate) == name && !needs_renewal(certificate, signer, now);
+}
+
+}  // namespace
+
+Result<Credentials> renewed(Credentials held, const std::string& name, const Authority& authority,
+                            Instant now) {
+    const std::string where = "certificate of client " + name;
+    auto trusted = certificates_in(authority.certificates);
+    const Identity signer{trusted.empty() ? Certificate() : std::move(trusted.front()),
+                          key_in(authority.key)};
+    if (!signer.certificate || !signer.key ||
+        !belong_together(signer.certificate.get(), signer.key.get()))
+        return refused("ca.key does not match the first certificate in ca.crt", where);
+    held.authorities = authority.certificates;
+    if (can_be_kept(held, name, signer.certificate.get(), now)) return held;
+    const auto made = issue({Role::client, &signer, {}, now, name}, where);
+    if (!made) return tl::unexpected(made.error());
+    const auto certificate = encoded(made->certificate.get(), where);
+    if (!certificate) return tl::unexpected(certificate.error());
+    const auto key = encoded(made->key.get(), where);
+    if (!key) return tl::unexpected(key.error());
+    return Credentials{authority.certificates, *certificate, *key};
+}
+
+}  // namespace quorate::pki

@@ -1,0 +1,22 @@
+// The certificate of a client that runs elsewhere, as PEM texts rather than files.
+#pragma once
+
+#include <string>
+
+#include "adapters/pki/authority.hpp"
+
+namespace quorate::pki {
+
+struct Credentials {
+    std::string authorities;
+    std::string certificate;
+    std::string key;
+    bool operator==(const Credentials&) const = default;
+};
+
+// What the client `name` should hold now. It keeps its certificate unless that is damaged, due for
+// renewal, or not signed by the authority that signs now. `name` becomes the common name.
+Result<Credentials> renewed(Credentials held, const std::string& name, const Authority& authority,
+                            Instant now);
+
+}  // namespace quorate::pki

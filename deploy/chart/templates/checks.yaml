@@ -1,0 +1,3 @@
+{{- include "quorate.refuseFormer" . -}}
+{{- include "quorate.refuseUnknown" . -}}
+{{- include "quorate.refuseToForget" . -}}

@@ -1,0 +1,289 @@
+// The chart, installed by Helm on a real API server with the real controllers for StatefulSets,
+// claims and quotas. There are no nodes: a test writes the status that a kubelet would.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "adapters/base/base64.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/quantity.hpp"
+#include "tests/contract/kube/api_server.hpp"
+#include "tests/support/environment.hpp"
+
+namespace quorate::kube {
+namespace {
+
+namespace fs = std::filesystem;
+using quorate::test::eventually;
+using quorate::test::Ran;
+using quorate::test::variable;
+using test::ApiServer;
+using test::shared_server;
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
+using Words = std::vector<std::string>;
+
+const std::string set = "controlPlane.statefulSet.";
+const std::string claim_size = set + "persistence.volumeClaim.size=";
+
+struct Controllers {
+    Controllers() {
+        const Access access = shared_server().access();
+        std::ofstream(dir / "config") << "apiVersion: v1\nkind: Config\ncurrent-context: c\n"
+                                      << "contexts: [{name: c, context: {cluster: k, user: u}}]\n"
+                                      << "users: [{name: u, user: {token: admin-token}}]\n"
+                                      << "clusters: [{name: k, cluster: {server: '" << access.server
+                                      << "', certificate-authority: " << access.ca << "}}]\n";
+        fs::create_symlink(quorate::test::quorate_binary(), dir / "kubectl-quorate");
+        manager.start(
+            {ApiServer::program().parent_path() / "kube-controller-manager", "--kubeconfig",
+             dir / "config", "--secure-port=0", "--leader-elect=false",
+             "--pvclaimbinder-sync-period=1s",
+             "--controllers=statefulset,garbagecollector,resourcequota,persistentvolume-binder"},
+            dir / "log");
+    }
+    quorate::test::TempDir dir;
+    quorate::test::Process manager;
+};
+
+class Release : public testing::Test {
+  protected:
+    void SetUp() override {
+        if (ApiServer::program().empty()) GTEST_SKIP() << test::no_api_server;
+        must({"kubectl", "create", "namespace", space});
+    }
+
+    Ran run(Words words) const {
+        static const Controllers controllers;
+        words.insert(words.begin(), {"env", "KUBECONFIG=" + (controllers.dir / "config").string(),
+                                     "KUBECACHEDIR=" + (controllers.dir / "cache").string(),
+                                     "PATH=" + controllers.dir.path().string() + ":" +
+                                         ApiServer::program().parent_path().string() + ":" +
+                                         variable("QUORATE_KUBE_DIR") + "/helm"});
+        words.insert(words.end(), {"--namespace", space});
+        return quorate::test::run(words);
+    }
+    std::string must(const Words& words) const {
+        const Ran ran = run(words);
+        if (ran.status != 0) throw std::runtime_error(ran.out + ran.err);
+        return ran.out;
+    }
+    Words helm(const std::string& values) const {
+        return {"helm", "upgrade", "--install", "q", chart, "--reuse-values", "--set", values};
+    }
+    void create(const std::string& yaml) const {
+        std::ofstream(dir / "object.yaml") << "---\n" << yaml;
+        must({"kubectl", "create", "--validate=false", "--filename", dir / "object.yaml"});
+    }
+    void set_status(const std::string& name, const std::string& yaml) const {
+        must({"kubectl", "patch", name, "--subresource=status", "--type=merge", "--patch",
+              "status: " + yaml});
+    }
+    Json object(const std::string& kind, const std::string& name) const {
+        const Resource resource{kind == "statefulsets" ? "apps/v1" : "v1", kind, space, name};
+        const auto answer = shared_server().client()->get(resource, Read::quorum, test::patience);
+        return answer && answer->ok() ? answer->body : Json();
+    }
+    void await(const std::string& kind, const std::string& name, const char* path,
+               const Json& value) const {
+        if (!eventually([&] { return field(object(kind, name), path) == value; }))
+            throw std::runtime_error(path + (" of " + object(kind, name).dump()));
+    }
+    std::string status() const { return run({"kubectl-quorate", "status"}).out; }
+    std::string status_with(const std::string& part) const {
+        std::string out;
+        EXPECT_TRUE(eventually([&] { return (out = status()).find(part) != std::string::npos; }))
+            << out;
+        return out;
+    }
+
+    const std::string space = test::fresh_name();
+    const std::string chart = variable("QUORATE_ROOT") + "/deploy/chart";
+    quorate::test::TempDir dir;
+};
+
+// --- Client Secrets ------------------------------------------------------------------------------
+
+struct ClientSecret : Release {
+    Result<void> ensure(const pki::Authority& by, Span later = {},
+                        const std::string& user = "admin") const {
+        return ensure_client_secret(*shared_server().client(user), {"q", space}, "vcluster", by,
+                                    clock::wall() + later, test::patience);
+    }
+    Json secret() const { return object("secrets", "q-client-vcluster"); }
+    Json data_after(const pki::Authority& by, Span later = {},
+                    const std::string& user = "admin") const {
+        const auto done = ensure(by, later, user);
+        EXPECT_TRUE(done) << done.error().what;
+        return secret()["data"];
+    }
+    void mount(const Json& data) const {
+        for (const auto& [name, text] : data.items())
+            std::ofstream(dir / name) << from_base64(text.get<std::string>()).value();
+    }
+
+    const pki::Authority authority = pki::make_authority().value();
+};
+
+TEST_F(ClientSecret, IsCreatedAndRenewedWithTheChartsRoleWhichOpensNoOtherSecret) {
+    must(helm("quorate.clients={vcluster}"));
+    must({"kubectl", "create", "rolebinding", "test", "--role=q", "--user=unprivileged"});
+    ASSERT_TRUE(eventually([&] { return ensure(authority, {}, "unprivileged").has_value(); }));
+    const Json first = secret()["data"];
+    EXPECT_EQ(first.size(), 3U);
+    EXPECT_EQ(data_after(authority, hours(24) * 240, "unprivileged"), first);
+    EXPECT_NE(data_after(authority, hours(24) * 245, "unprivileged")["tls.key"], first["tls.key"]);
+    for (const Words& right : {Words{"get", "secret/q-client-other"}, Words{"list", "secrets"},
+                               Words{"update", "secret/q-etcd-certs"}})
+        EXPECT_EQ(run({"kubectl", "auth", "can-i", right[0], right[1], "--as=unprivileged"}).out,
+                  "no\n");
+}
+
+TEST_F(ClientSecret, IsRepairedButAForeignOneIsLeftAlone) {
+    ASSERT_TRUE(ensure(authority));
+    for (const std::string file : {"ca.crt", "tls.crt", "tls.key"}) {
+        must({"kubectl", "patch", "secret/q-client-vcluster", "--patch",
+              "data: {" + file + ": AAAA}"});
+        EXPECT_NE(data_after(authority)[file], "AAAA");
+    }
+    must({"kubectl", "label", "secret/q-client-vcluster", "app.kubernetes.io/managed-by-"});
+    const Json foreign = secret();
+    EXPECT_FALSE(ensure(authority, hours(24) * 300));
+    EXPECT_EQ(secret(), foreign);
+}
+
+TEST_F(ClientSecret, FollowsTheAuthorityAndNeverStepsBack) {
+    const Json first = data_after(authority);
+    const auto both = pki::trust_next(authority).value();
+    const Json trusting = data_after(both);
+    EXPECT_EQ(trusting["tls.crt"], first["tls.crt"]) << "not every member trusts the next one yet";
+    EXPECT_EQ(trusting["ca.crt"], to_base64(both.certificates));
+    const Json reissued = data_after(pki::sign_by_next(both).value());
+    EXPECT_NE(reissued["tls.crt"], first["tls.crt"]);
+    EXPECT_EQ(data_after(both), reissued);
+    EXPECT_NE(data_after(pki::make_authority().value()), reissued) << "a new cluster of this name";
+}
+
+TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
+    etcd::test::Cluster store({1, etcd::test::Wire::tls, {}});
+    const auto both = pki::trust_next(*pki::read_authority(store.dir() / "pki").value()).value();
+    mount(data_after(both));
+    const ApiServer guest({"--etcd-servers=" + store.at(0).endpoint().client_url,
+                           "--etcd-cafile=" + (dir / "ca.crt").string(),
+                           "--etcd-certfile=" + (dir / "tls.crt").string(),
+                           "--etcd-keyfile=" + (dir / "tls.key").string()});
+
+    // From here on etcd refuses the first certificate.
+    const auto next = pki::sign_by_next(both).value();
+    mount(data_after(next));
+    store.at(0).kill();
+    ASSERT_TRUE(pki::write_authority(store.dir() / "pki", pki::forget_former(next).value()));
+    store.start(0);
+    EXPECT_TRUE(eventually([&] {
+        const auto answer =
+            guest.client()->get({"v1", "configmaps", "default", "first"}, Read::quorum, seconds(5));
+        return answer && answer->ok();
+    }));
+}
+
+// --- Resize --------------------------------------------------------------------------------------
+
+TEST(Quantity, IsReadAsKubernetesWritesIt) {
+    for (const char* same : {"1.5Gi", "1536Mi", "1610612736", "1610612.736k", "1610612736000m"})
+        EXPECT_EQ(parse_quantity(same), Bytes{1'610'612'736}) << same;
+    for (const char* bad : {"", "Gi", "20GB", "20GiB", "20 Gi", "1K", "0", "-1Gi", "nan", "99Ei"})
+        EXPECT_FALSE(parse_quantity(bad)) << bad;
+}
+
+TEST_F(Release, IsResizedOnlyWhenItCanBeAndHelmKeepsTheNewSize) {
+    create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: disk}, provisioner: "
+        "example.com/disk}");
+    create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: disk}, spec: {storageClassName: "
+        "disk, "
+        "capacity: {storage: 5Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /none}}}");
+    must(helm(set + "persistence.volumeClaim.storageClass=disk"));
+    await("persistentvolumeclaims", "data-q-0", "/status/phase", "Bound");
+    must(helm(set + "highAvailability.replicas=0"));  // no pod could become ready here
+    await("statefulsets", "q", "/status/replicas", 0);
+    const Json uid = object("statefulsets", "q")["metadata"]["uid"];
+    const auto resize = [&](const char* size, const char* wait = "3m") {
+        return run(
+            {"kubectl-quorate", "resize", "--storage", size, "--wait", wait, "--save", dir.path()});
+    };
+    EXPECT_THAT(run(helm(claim_size + "20Gi")).err,
+                HasSubstr("kubectl quorate resize q --namespace " + space + " --storage 20Gi"));
+    EXPECT_THAT(resize("20GB").err, HasSubstr("is not a size"));
+    EXPECT_THAT(resize("5G").err, HasSubstr("cannot shrink"));
+    EXPECT_THAT(resize("20Gi").err, HasSubstr("allowVolumeExpansion: true"));
+
+    must({"kubectl", "patch", "storageclass/disk", "--patch", "allowVolumeExpansion: true"});
+    EXPECT_THAT(resize("20Gi", "1ms").err, HasSubstr("describe persistentvolumeclaim data-q-0"));
+    await("persistentvolumeclaims", "data-q-0", "/spec/resources/requests/storage", "20Gi");
+    EXPECT_EQ(object("statefulsets", "q")["metadata"]["uid"], uid);
+
+    set_status("pvc/data-q-0", "{capacity: {storage: 20Gi}}");
+    const Ran done = resize("20Gi");
+    ASSERT_EQ(done.status, 0) << done.out << done.err;
+    const Json spec = object("statefulsets", "q")["spec"];
+    EXPECT_THAT(spec.dump(), AllOf(HasSubstr("20Gi"), Not(HasSubstr("5Gi"))));
+    EXPECT_THAT(must(helm(claim_size + "5Gi")), HasSubstr("they stay at 20Gi"));
+    EXPECT_EQ(object("statefulsets", "q")["spec"], spec);
+    must(helm(claim_size + "20Gi"));
+    EXPECT_EQ(object("statefulsets", "q")["spec"], spec);
+}
+
+// --- Causes --------------------------------------------------------------------------------------
+
+TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
+    must({"kubectl", "create", "quota", "limits", "--hard=limits.cpu=8,limits.memory=32Gi"});
+    await("resourcequotas", "limits", "/status/used/limits.cpu", "0");
+    must(helm("quorate.controlPlane.command={kube-apiserver}"));
+    EXPECT_THAT(status_with("must specify"), HasSubstr("--set " + set + "resources.limits.cpu=1"));
+    const Json picture = Json::parse(run({"kubectl-quorate", "status", "-o", "json"}).out);
+    Words command = picture["status"]["problems"].back()["command"];
+    std::replace(command.begin(), command.end(), std::string("CHART"), chart);
+    must(command);
+    await("pods", "q-0", "/status/phase", "Pending");
+    EXPECT_THAT(status(), Not(HasSubstr("must specify")));
+}
+
+TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
+    must(helm(set + "persistence.volumeClaim.storageClass=typo"));
+    EXPECT_THAT(status_with("\"typo\" not found"), HasSubstr("the claim data-q-0 has no volume"));
+
+    set_status(
+        "pod/q-0",
+        "{conditions: [{type: PodScheduled, status: 'False', message: 3 Insufficient memory}]}");
+    EXPECT_THAT(status(),
+                AllOf(HasSubstr("no node can run the pod"), HasSubstr("resources.requests")));
+
+    create("{apiVersion: v1, kind: Node, metadata: {name: n1}}");
+    create("{apiVersion: v1, kind: Binding, metadata: {name: q-0}, target: {name: n1}}");
+    const auto with_container = [&](const std::string& state) {
+        set_status("pod/q-0", "{containerStatuses: [{name: quorate, image: x/y, " + state + "}]}");
+        return status();
+    };
+    EXPECT_THAT(with_container("state: {waiting: {reason: ImagePullBackOff}}"),
+                AllOf(HasSubstr("the image x/y cannot be pulled"), HasSubstr("quorate.image")));
+    const std::string crashes = "state: {waiting: {reason: CrashLoopBackOff}}, ";
+    const std::string killed =
+        "lastState: {terminated: {reason: OOMKilled, finishedAt: '2020-01-01T00:00:00Z'}}";
+    EXPECT_THAT(with_container(crashes + "lastState: {terminated: {exitCode: 2}}"),
+                AllOf(HasSubstr("exiting with code 2"), HasSubstr("--previous")));
+    EXPECT_THAT(with_container("state: {running: {}}, " + killed), Not(HasSubstr("memory")));
+    EXPECT_THAT(
+        with_container(crashes + killed),
+        AllOf(HasSubstr("its limit is 4Gi"), HasSubstr(set + "resources.limits.memory=8192Mi")));
+
+    set_status("node/n1", "{conditions: [{type: Ready, status: Unknown}]}");
+    EXPECT_THAT(status(), HasSubstr("the node n1 does not answer"));
+}
+
+}  // namespace
+}  // namespace quorate::kube

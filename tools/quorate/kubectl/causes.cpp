@@ -1,0 +1,303 @@
+#include "tools/quorate/kubectl/causes.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <iterator>
+#include <map>
+#include <sstream>
+
+#include "adapters/base/json_field.hpp"
+#include "adapters/kube/quantity.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// Kubernetes keeps a container's last exit for ever. Once it runs again, an older one is
+// history.
+constexpr std::int64_t kill_is_recent_seconds = 600;
+
+struct Cause {
+    std::string what;
+    std::string since;  // as the API writes it; empty: unknown
+    std::string step;
+    Words command;
+};
+
+Json condition_named(const Json& object, const std::string& type) {
+    for (const Json& condition : field(object, "/status/conditions"))
+        if (text_field(condition, "/type") == type) return condition;
+    return nullptr;
+}
+
+bool mentions(const std::string& message, const std::string& part) {
+    return message.find(part) != std::string::npos;
+}
+
+std::string resources_value_of(const std::string& container_name) {
+    return container_name == "control-plane" ? "quorate.controlPlane.resources"
+                                             : "controlPlane.statefulSet.resources";
+}
+
+// From "must specify limits.cpu for: control-plane,quorate; requests.cpu for: control-plane".
+Words values_required_by(const std::string& message) {
+    Words values;
+    std::istringstream words(message);
+    std::string previous;
+    for (std::string word, containers; words >> word; previous = word) {
+        if (word != "for:" || !(words >> containers)) continue;
+        const std::string resource = mentions(previous, ".") ? previous : "requests." + previous;
+        const bool limit = resource.starts_with("limits.");
+        const char* amount =
+            resource.ends_with("cpu") ? (limit ? "1" : "100m") : (limit ? "4Gi" : "256Mi");
+        for (const char* name : {"quorate", "control-plane"})
+            if (mentions(containers, name))
+                values.push_back(resources_value_of(name) + "." + resource + "=" + amount);
+    }
+    return values;
+}
+
+class Inquiry {
+  public:
+    explicit Inquiry(const Cluster& cluster) : cluster_(cluster) {
+        std::istringstream words(cluster.spoken().flags);
+        flags_.assign(std::istream_iterator<std::string>(words), {});
+    }
+
+    std::optional<Cause> cause_of(const Pod& pod, bool answers) {
+        if (pod.object.is_null()) return not_created(pod);
+        if (text_field(pod.object, "/spec/nodeName").empty()) return not_scheduled(pod);
+        // The state of the containers is out of date when their node is silent.
+        if (auto cause = answers ? std::nullopt : silent_node(pod)) return cause;
+        for (const char* list : {"/status/initContainerStatuses", "/status/containerStatuses"})
+            for (const Json& state : field(pod.object, list)) {
+                if (auto cause = not_started(pod, state)) return cause;
+                if (auto cause = killed_for_memory(pod, state)) return cause;
+                if (auto cause = crashing(pod, state)) return cause;
+            }
+        return answers ? std::nullopt : not_mounted(pod);
+    }
+
+  private:
+    std::optional<Cause> not_created(const Pod& pod) {
+        const Json event =
+            last_event(cluster_.statefulset(), {"FailedCreate"}, "Pod " + pod.name + " ");
+        if (event.is_null()) return std::nullopt;
+        std::string message = text_field(event, "/message");
+        constexpr std::string_view preamble = "failed error: ";
+        if (const std::size_t at = message.find(preamble); at != std::string::npos)
+            message.erase(0, at + preamble.size());
+        Cause cause{"Kubernetes cannot create the pod: " + message,
+                    text_field(event, "/firstTimestamp"),
+                    "change the values or the policy that this message names",
+                    by_kubectl({"describe", "statefulset", cluster_.name()})};
+        const std::string sizes =
+            "controlPlane.statefulSet.resources or .persistence.volumeClaim.size";
+        if (const Words values = values_required_by(message); !values.empty()) {
+            cause.step =
+                "set the resources that the quota requires (CHART is the chart you installed)";
+            cause.command = by_helm(values);
+        } else if (mentions(message, "exceeded quota")) {
+            cause.step = "raise the namespace's quota, or lower " + sizes;
+            cause.command = by_kubectl({"describe", "resourcequota"});
+        } else if (mentions(message, " usage per ")) {
+            cause.step = "fit " + sizes + " into the namespace's LimitRange";
+            cause.command = by_kubectl({"describe", "limitrange"});
+        } else if (mentions(message, "PodSecurity") || mentions(message, "security context")) {
+            cause.step = "change controlPlane.statefulSet.security to meet this policy";
+        }
+        return cause;
+    }
+
+    std::optional<Cause> not_scheduled(const Pod& pod) {
+        const Json condition = condition_named(pod.object, "PodScheduled");
+        const std::string message = text_field(condition, "/message");
+        // With WaitForFirstConsumer, a claim is also unbound when no node fits for another reason.
+        if (message.empty() || mentions(message, "unbound") || mentions(message, "to bind") ||
+            mentions(message, "VolumeBinding"))
+            if (auto cause = not_bound(pod)) return cause;
+        if (text_field(condition, "/status") != "False") return std::nullopt;
+        const char* step = mentions(message, "Insufficient")
+                               ? "add a node, or lower controlPlane.statefulSet.resources.requests "
+                                 "and delete the pod"
+                           : mentions(message, "volume node affinity") ||
+                                   mentions(message, "PersistentVolume's node")
+                               ? "bring back or uncordon a node that can reach the pod's volume"
+                               : "add or uncordon a node, or change "
+                                 "controlPlane.statefulSet.scheduling and delete the pod";
+        return Cause{"no node can run the pod: " + message.substr(0, message.find(" preemption:")),
+                     text_field(condition, "/lastTransitionTime"), step,
+                     by_kubectl({"describe", "nodes"})};
+    }
+
+    std::optional<Cause> not_bound(const Pod& pod) {
+        const std::string name = "data-" + pod.name;
+        for (const Json& claim : field(fetched("persistentvolumeclaims"), "/items")) {
+            if (text_field(claim, "/metadata/name") != name ||
+                text_field(claim, "/status/phase") != "Pending")
+                continue;
+            Json event = last_event(claim, {"ProvisioningFailed", "FailedBinding"});
+            if (event.is_null()) event = last_event(claim, {"ExternalProvisioning"});
+            const std::string storage_class = text_field(claim, "/spec/storageClassName");
+            return Cause{"the claim " + name + " has no volume" +
+                             (event.is_null() ? "" : ": " + text_field(event, "/message")),
+                         text_field(claim, "/metadata/creationTimestamp"),
+                         storage_class.empty()
+                             ? "mark a StorageClass as the default, or create a PersistentVolume"
+                             : "check that the StorageClass " + storage_class +
+                                   " exists and that its provisioner is running",
+                         by_kubectl({"get", "storageclasses"})};
+        }
+        return std::nullopt;
+    }
+
+    std::optional<Cause> silent_node(const Pod& pod) {
+        const std::string node = text_field(pod.object, "/spec/nodeName");
+        const Json ready = condition_named(fetched("node/" + node), "Ready");
+        if (text_field(ready, "/status") == "True") return std::nullopt;
+        std::string since = text_field(ready, "/lastTransitionTime");
+        if (ready.is_null()) {  // many users may not read nodes
+            const Json event = last_event(pod.object, {});
+            if (text_field(event, "/reason") != "NodeNotReady" ||
+                text_field(condition_named(pod.object, "Ready"), "/status") == "True")
+                return std::nullopt;
+            since = text_field(event, "/lastTimestamp");
+        }
+        if (text_field(ready, "/status") == "False")
+            return Cause{"the node " + node + " is not ready: " + text_field(ready, "/message"),
+                         since, "repair or drain the node", by_kubectl({"describe", "node", node})};
+        return Cause{
+            "the node " + node + " does not answer", since,
+            "bring the node back. Only if you are sure that it is powered off, let Kubernetes "
+            "start the pod elsewhere",
+            by_kubectl({"delete", "pod", pod.name, "--force"})};
+    }
+
+    std::optional<Cause> not_started(const Pod& pod, const Json& state) const {
+        const std::string reason = text_field(state, "/state/waiting/reason");
+        const std::string message = text_field(state, "/state/waiting/message", reason);
+        const std::string since = text_field(pod.object, "/status/startTime");
+        if (mentions(reason, "Image"))
+            return Cause{
+                "the image " + text_field(state, "/image") + " cannot be pulled: " + message, since,
+                "push the image, or correct quorate.image (registry, tag, pullSecrets); then "
+                "delete the pod",
+                by_kubectl({"delete", "pod", pod.name})};
+        if (!reason.ends_with("Error")) return std::nullopt;
+        return Cause{"the container " + text_field(state, "/name") + " cannot start: " + message,
+                     since, "create what is missing, or correct the values and delete the pod",
+                     by_kubectl({"describe", "pod", pod.name})};
+    }
+
+    std::optional<Cause> killed_for_memory(const Pod& pod, const Json& state) const {
+        const bool is_down = field(state, "/state/terminated").is_object();
+        const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
+        if (text_field(last, "/reason") != "OOMKilled") return std::nullopt;
+        const std::string at = text_field(last, "/finishedAt");
+        if (field(state, "/state/running").is_object() &&
+            std::time(nullptr) - seconds_in(at).value_or(0) > kill_is_recent_seconds)
+            return std::nullopt;
+        const std::string name = text_field(state, "/name");
+        std::string limit;
+        for (const Json& one : field(pod.object, "/spec/containers"))
+            if (text_field(one, "/name") == name)
+                limit = text_field(one, "/resources/limits/memory");
+        const std::string what = "the kernel killed the container " + name + " for lack of memory";
+        const auto bytes = kube::parse_quantity(limit);
+        if (!bytes)
+            return Cause{what, at, "request more memory for this container",
+                         by_kubectl({"describe", "pod", pod.name})};
+        const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
+        return Cause{what + "; its limit is " + limit, at,
+                     "raise the limit, then delete the pod if it is not ready (CHART is the chart "
+                     "you installed)",
+                     by_helm({resources_value_of(name) + ".limits.memory=" + twice})};
+    }
+
+    std::optional<Cause> crashing(const Pod& pod, const Json& state) const {
+        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff") return std::nullopt;
+        const std::string name = text_field(state, "/name");
+        return Cause{"the container " + name + " keeps exiting with code " +
+                         std::to_string(number_field(state, "/lastState/terminated/exitCode")),
+                     text_field(condition_named(pod.object, "Ready"), "/lastTransitionTime"),
+                     "read the end of its log",
+                     by_kubectl({"logs", pod.name, "--container", name, "--previous"})};
+    }
+
+    std::optional<Cause> not_mounted(const Pod& pod) {
+        if (text_field(pod.object, "/status/phase") != "Pending") return std::nullopt;
+        const Json event = last_event(pod.object, {"FailedMount", "FailedAttachVolume"});
+        if (event.is_null()) return std::nullopt;
+        return Cause{"a volume cannot be mounted: " + text_field(event, "/message"),
+                     text_field(event, "/firstTimestamp"),
+                     "make that volume available on the pod's node",
+                     by_kubectl({"describe", "pod", pod.name})};
+    }
+
+    // Null: it cannot be read.
+    const Json& fetched(const std::string& what) {
+        const auto [entry, is_new] = fetched_.try_emplace(what);
+        if (is_new) entry->second = cluster_.get({what}).value_or(Json());
+        return entry->second;
+    }
+
+    // Matches the uid, because Events outlive an earlier object of the same name. No `reasons`:
+    // any.
+    Json last_event(const Json& object, const Words& reasons, const std::string& part = {}) {
+        Json last;
+        for (const Json& event : field(fetched("events"), "/items"))
+            if (field(event, "/involvedObject/uid") == field(object, "/metadata/uid") &&
+                (reasons.empty() ||
+                 std::ranges::count(reasons, text_field(event, "/reason")) > 0) &&
+                mentions(text_field(event, "/message"), part) &&
+                text_field(event, "/lastTimestamp") >= text_field(last, "/lastTimestamp"))
+                last = event;
+        return last;
+    }
+
+    Words by_kubectl(Words words) const {
+        words.insert(words.begin(), "kubectl");
+        words.insert(words.end(), flags_.begin(), flags_.end());
+        return words;
+    }
+
+    // A release does not record where its chart came from.
+    Words by_helm(const Words& values) const {
+        Words words{"helm", "upgrade", cluster_.name(), "CHART", "--namespace", cluster_.space()};
+        for (std::size_t i = 0; i + 1 < flags_.size(); ++i) {
+            if (flags_[i] == "--context")
+                words.insert(words.end(), {"--kube-context", flags_[i + 1]});
+            if (flags_[i] == "--kubeconfig") words.insert(words.end(), {flags_[i], flags_[i + 1]});
+        }
+        words.emplace_back("--reuse-values");
+        for (const std::string& value : values)
+            words.insert(words.end(), {"--set", value});
+        return words;
+    }
+
+    const Cluster& cluster_;
+    Words flags_;
+    std::map<std::string, Json> fetched_;
+};
+
+}  // namespace
+
+void add_causes(const Cluster& cluster, Json& picture) {
+    Inquiry inquiry(cluster);
+    for (std::size_t i = 0; i < cluster.pods().size(); ++i) {
+        const Pod& pod = cluster.pods()[i];
+        const bool answers = picture["pods"][i]["answers"] == true;
+        const auto cause = inquiry.cause_of(pod, answers);
+        if (!cause) continue;
+        picture["status"]["problems"].push_back(
+            {{"topic", "replica"},
+             {"replica", pod.ordinal.value},
+             {"since_us", seconds_in(cause->since).value_or(0) * 1'000'000},
+             {"what", cause->what},
+             {"doing",
+              answers ? "the agent is running again" : "waits for Kubernetes to run the pod"},
+             {"step", cause->step},
+             {"command", cause->command}});
+    }
+}
+
+}  // namespace quorate::cli::kubectl
