@@ -65,6 +65,7 @@ endif
 subdir('sim')
 subdir('replay')
 if get_option('product')
+  subdir('incident')
   subdir('tools')
 endif
 subdir('tests')

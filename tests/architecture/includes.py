@@ -44,14 +44,15 @@ ARROWS = {
     "adapters/store": EDGE + ["adapters/http"],
     "adapters/vcluster": EDGE + ["adapters/host"],
     "replay": SIM,
+    "incident": SIM + ["replay"],
 }
 # Prefixes: every folder below sees these, and the first prefix that fits counts. adapters and sim do not see each
 # other, and the program that runs clusters does not see the simulator.
 WIDE = [
     ("adapters/host", ("core", "adapters")),
     ("sim", ("core", "sim")),
-    ("tools/quorate", ("core", "adapters", "replay", "tools/cli", "tools/quorate")),
-    ("tools", ("core", "adapters", "sim", "replay", "tools")),
+    ("tools/quorate", ("core", "adapters", "replay", "incident", "tools/cli", "tools/quorate")),
+    ("tools", ("core", "adapters", "sim", "replay", "incident", "tools")),
 ]
 
 # Libraries that only these files may include, and why.

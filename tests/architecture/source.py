@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-FOLDERS = ("core", "adapters", "sim", "replay", "tools")
+FOLDERS = ("core", "adapters", "sim", "replay", "incident", "tools")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|R"(\w*)\((?:.|\n)*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])+\'',

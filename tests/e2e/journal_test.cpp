@@ -57,6 +57,30 @@ TEST_F(Journals, ADeletedOneIsBegunAnew) {
     heals_with_the_same_members(1, [&] { fs::remove_all(journal(1)); });
 }
 
+TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
+    form(patient());
+    const pid_t before = cluster().etcd_pid(1);
+    cluster().kill_etcd(1);
+    cluster().await("another etcd", [&] {
+        const pid_t now = cluster().etcd_pid(1);
+        return now != 0 && now != before;
+    });
+    cluster().await_steady(3);
+    const fs::path page = cluster().layout().root() / "incident.html";
+    const auto expect_report = [&](const char* ending) {
+        const Ran ran = cluster().command({"report", "--since", "1h", "-o", page});
+        EXPECT_NE(ran.out.find(ending), std::string::npos) << ran.out << ran.err;
+        EXPECT_NE(text_of(page).find("etcd on replica 1 was killed by signal 9"),
+                  std::string::npos);
+    };
+    expect_report("were serving");
+    cluster().stop_all();
+    expect_report("replicas 0, 1 and 2 were not running etcd");
+    EXPECT_EQ(cluster().command({"report", "--since", "1ms", "-o", page}).status, 2);
+    cluster().start();
+    cluster().await_steady(3);
+}
+
 TEST_F(Journals, OneDeletedUnderARunningAgentGoesOnAfterWhatItKnows) {
     form(patient());
     const pid_t agent = cluster().agent_pid(1);

@@ -214,6 +214,8 @@ TEST_F(Kubectl, ExportedJournalsReplayBitForBitWhileAgentsWrite) {
         EXPECT_TRUE(has(replayed.out, "q-" + std::to_string(i) + ": ")) << replayed.out;
         EXPECT_TRUE(has(replayed.out, "events agree")) << replayed.out;
     }
+    must_quorate({"report", "q", "--output", directory / "incident.html"});
+    EXPECT_TRUE(fs::exists(directory / "incident.html"));
     for (const auto& entry : fs::directory_iterator(directory.path()))
         EXPECT_FALSE(has(entry.path().filename(), ".part")) << entry.path();
     expect_writes_go_on();

@@ -1,5 +1,7 @@
 // quorate journal: lists the records of a journal, exports them to one file, or checks them.
 // Through kubectl it fetches the exports of the pods.
+#include "tools/quorate/journal.hpp"
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -68,27 +70,6 @@ Exit verify(const JournalArguments& arguments) {
     return Exit::ok;
 }
 
-// Writes to a temporary file and renames it after it was read back without damage. So a connection
-// that breaks in the middle leaves no file that looks like a journal.
-Result<void> fetch_journal(const kubectl::Cluster& cluster, const kubectl::Pod& pod,
-                           const std::string& file) {
-    const Scratch part(file + ".part-" + std::to_string(::getpid()));
-    const FileDescriptor out(
-        ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-    if (out.get() < 0) return failed("create", errno, part.path());
-    const auto said =
-        cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, out.get());
-    if (!said) return tl::unexpected(said.error());
-    if (auto kept = sync(part.path()); !kept) return kept;
-    const auto whole = journal::open_exported(part.path());
-    if (!whole)
-        return refused("arrived incomplete: " + whole.error().what + "; try again", pod.name);
-    if (auto moved = move_durably(part.path(), file); !moved) return moved;
-    std::cout << file << ": records " << (*whole)->first().value << " to " << (*whole)->last().value
-              << std::endl;
-    return {};
-}
-
 Exit fetch_journals(const JournalArguments& arguments) {
     const std::filesystem::path directory = arguments.fetch_to;
     std::error_code error;
@@ -101,16 +82,39 @@ Exit fetch_journals(const JournalArguments& arguments) {
         return fail(Exit::usage, "there are no pods; start them with " + target->command("resume"));
     std::size_t fetched = 0;
     for (const kubectl::Pod& pod : pods) {
-        if (auto done = fetch_journal(*target->cluster(), pod, directory / (pod.name + ".journal")))
+        const std::string file = directory / (pod.name + ".journal");
+        if (const auto done = fetch_journal(*target->cluster(), pod, file)) {
             ++fetched;
-        else
+            std::cout << file << ": " << *done << std::endl;
+        } else {
             warn(target->reworded(text_of(done.error())));
+        }
     }
     if (fetched == 0) return fail(Exit::unreachable, "no journal was fetched");
     return fetched == pods.size() ? Exit::ok : Exit::failed;
 }
 
 }  // namespace
+
+// Writes to a temporary file and renames it after it was read back without damage. So a connection
+// that breaks in the middle leaves no file that looks like a journal.
+Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl::Pod& pod,
+                                  const std::string& file) {
+    const Scratch part(file + ".part-" + std::to_string(::getpid()));
+    const FileDescriptor out(
+        ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (out.get() < 0) return failed("create", errno, part.path());
+    const auto said =
+        cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, out.get());
+    if (!said) return tl::unexpected(said.error());
+    if (auto kept = sync(part.path()); !kept) return tl::unexpected(kept.error());
+    const auto whole = journal::open_exported(part.path());
+    if (!whole)
+        return refused("arrived incomplete: " + whole.error().what + "; try again", pod.name);
+    if (auto moved = move_durably(part.path(), file); !moved) return tl::unexpected(moved.error());
+    return "records " + journal::number((*whole)->first()) + " to " +
+           journal::number((*whole)->last());
+}
 
 void add_journal(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<JournalArguments>();

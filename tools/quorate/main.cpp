@@ -18,6 +18,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_status(program, Reach::locally);
     add_wait(program, Reach::locally);
     add_explain(program, Reach::locally);
+    add_report(program, Reach::locally);
     add_log(program, Reach::locally);
     add_journal(program, Reach::locally);
     add_replay(program);

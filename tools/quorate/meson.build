@@ -8,11 +8,11 @@ quorate_cli = static_library('quorate_cli',
   'live.cpp', 'log.cpp', 'member.cpp', 'merge.cpp', 'migrate.cpp', 'migrate_back.cpp', 'migrate_in_pod.cpp', 'migration_source.cpp', 'migration_state.cpp', 'ordered_restore.cpp', 'pod.cpp', 'prune.cpp', 'records.cpp', 'recover.cpp',
   'render.cpp', 'replace_content.cpp', 'replace_authority.cpp', 'replay.cpp', 'restart.cpp', 'restore.cpp', 'restore_plan.cpp', 'restore_preview.cpp', 'restored_volume.cpp', 'run.cpp', 'scale.cpp', 'set_aside.cpp', 'setup.cpp', 'simulator.cpp', 'snapshot.cpp', 'status.cpp',
   'supervisor.cpp', 'up.cpp', 'upgrade.cpp', 'version.cpp', 'wait.cpp', 'migration_run.cpp', 'migrate_plan.cpp', 'stopped_etcd.cpp', 'target.cpp',
-  'kubectl/causes.cpp', 'kubectl/replace.cpp', 'kubectl/resize.cpp',
+  'kubectl/causes.cpp', 'kubectl/replace.cpp', 'kubectl/resize.cpp', 'report.cpp',
   include_directories: root,
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
   link_with: [cli_lib, adapters_host, adapters_http, adapters_kube, adapters_migration, adapters_vcluster, adapters_api, adapters_journal, adapters_local, adapters_pki,
-    adapters_process, core, core_wire, replay_lib],
+    adapters_process, core, core_wire, replay_lib, incident_lib],
   dependencies: [json, boost, threads],
   override_options: wait_for_others + together)
 

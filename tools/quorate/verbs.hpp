@@ -19,6 +19,7 @@ void add_scale(const Verb& program);
 void add_status(const Verb& program, Reach reach);
 void add_wait(const Verb& program, Reach reach);
 void add_explain(const Verb& program, Reach reach);
+void add_report(const Verb& program, Reach reach);
 void add_log(const Verb& program, Reach reach);
 void add_journal(const Verb& program, Reach reach);
 void add_replay(const Verb& program);

@@ -5,10 +5,12 @@
 #include <iostream>
 #include <memory>
 
+#include "incident/account.hpp"
 #include "sim/report/lanes.hpp"
 #include "sim/report/story.hpp"
 #include "sim/run/twice.hpp"
 #include "sim/script/script.hpp"
+#include "sim/world/world.hpp"
 #include "tools/simulator/crash.hpp"
 #include "tools/simulator/verdict.hpp"
 
@@ -17,6 +19,45 @@ namespace quorate::cli {
 namespace {
 
 constexpr auto conformance = static_cast<Exit>(15);
+
+// Collects the incident page of a life. It also has the events of journals that were lost later.
+class Reporter final : public sim::Onlooker {
+  public:
+    void said(const sim::World& world, const std::string& line) override {
+        const auto note = [&](std::string_view mark, incident::Kind kind, const char* prefix) {
+            if (line.starts_with(mark))
+                injected_.push_back(
+                    {world.kernel.now, std::nullopt, kind, prefix + line.substr(mark.size())});
+        };
+        note("FAULT ", incident::Kind::injected, "");
+        note("END   ", incident::Kind::routine, "end of: ");
+        note("VIOLATION ", incident::Kind::injected, "broken guarantee: ");
+        if (!line.starts_with("---- expect") && !line.starts_with("---- wait"))
+            note("---- ", incident::Kind::injected, "");
+    }
+    void decided(const sim::World& world, std::uint8_t o, const Event& event,
+                 const Decision& decision) override {
+        while (accounts_.size() <= o)
+            accounts_.emplace_back(Ordinal{static_cast<std::uint32_t>(accounts_.size())});
+        accounts_[o].add(event, decision, world.kernel.now);
+    }
+    void happened(const sim::World&, const sim::Happening&) override {}
+
+    // Returns `verdict`, unless the file cannot be written.
+    Exit write(const std::string& file, const std::string& name, Exit verdict) const {
+        if (file.empty()) return verdict;
+        incident::Incident life = incident::incident_of(accounts_, injected_);
+        life.name = name;
+        life.simulated = true;
+        std::ofstream out(file);
+        out << incident::page_of(life) << std::flush;
+        return out ? verdict : fail(Exit::usage, file + ": cannot be written");
+    }
+
+  private:
+    std::vector<incident::Account> accounts_;
+    std::vector<incident::Entry> injected_;
+};
 
 // Collects the text that follows the verdict, while the life runs.
 class Narration {
@@ -52,26 +93,30 @@ std::string what_differs(const sim::LivedScript& lived) {
 
 }  // namespace
 
-Exit live(const sim::Tape& tape, Detail detail, Lives lives) {
+Exit live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report) {
     const Narration narration(detail);
+    Reporter reporter;
+    sim::Onlooker* onlooker = report.empty() ? narration.onlooker() : &reporter;
     expect_crash_of(tape.seed);
     const auto begin = std::chrono::steady_clock::now();
-    const sim::RunVerdict verdict = lives == Lives::twice
-                                        ? sim::run_twice(tape)
-                                        : sim::run_tape(tape, {.onlooker = narration.onlooker()});
+    const sim::RunVerdict verdict =
+        lives == Lives::twice ? sim::run_twice(tape) : sim::run_tape(tape, {.onlooker = onlooker});
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
     std::cout << verdict_line(verdict, took.count(), verdict.coverage.cells()) << "\n"
               << details_of(verdict) << narration.text() << std::flush;
-    return static_cast<Exit>(verdict.exit_code());
+    return reporter.write(report, "seed " + std::to_string(tape.seed),
+                          static_cast<Exit>(verdict.exit_code()));
 }
 
-Exit live_scenario(const std::string& text, Detail detail) {
+Exit live_scenario(const std::string& text, Detail detail, const std::string& report) {
     const Narration narration(detail);
-    const sim::LivedScript lived = sim::live_script(text, narration.onlooker());
+    Reporter reporter;
+    const sim::LivedScript lived =
+        sim::live_script(text, report.empty() ? narration.onlooker() : &reporter);
     const Exit exit = exit_of(lived);
     std::cout << (exit == Exit::ok ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
               << what_differs(lived) << narration.text() << std::flush;
-    return exit;
+    return reporter.write(report, "a scenario", exit);
 }
 
 Exit rewrite_scenario(const std::string& file, const std::string& text) {

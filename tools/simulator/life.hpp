@@ -14,11 +14,12 @@ enum class Detail { verdict, lanes, story };
 enum class Lives { once, twice };  // sim/run/twice.hpp
 
 // Returns the exit code of the life (docs/reference/commands.md#exit-codes).
-Exit live(const sim::Tape& tape, Detail detail, Lives lives);
+// `report`: the file for its incident page; empty: none.
+Exit live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report);
 
 // The same for the text of a scenario file. When its claim holds but its golden block differs, the
 // exit code is 15 (docs/reference/commands.md#exit-codes).
-Exit live_scenario(const std::string& text, Detail detail);
+Exit live_scenario(const std::string& text, Detail detail, const std::string& report);
 
 // Rewrites the golden block of this file. When the claim does not hold, the file stays as it is.
 Exit rewrite_scenario(const std::string& file, const std::string& text);

@@ -3,6 +3,6 @@
 simulator_lib = static_library('simulator',
   'apart.cpp', 'crash.cpp', 'life.cpp', 'migrations.cpp', 'swarm.cpp', 'verbs.cpp', 'verdict.cpp', 'xv.cpp', 'xv_verb.cpp',
   include_directories: root,
-  link_with: [cli_lib, sim_lib, xv_lib],
+  link_with: [cli_lib, incident_lib, sim_lib, xv_lib],
   dependencies: threads,
   override_options: wait_for_others)

@@ -41,6 +41,7 @@ struct Asked {
     std::string faults;
     std::string bundles;
     std::string waivers;
+    std::string report;
     std::vector<std::string> lives;
     std::string reference = "scenarios/reference";
     bool pairs = false;
@@ -129,11 +130,11 @@ Exit run(const Asked& asked) {
         const auto text = text_in(asked.scenario);
         if (!text) return fail(Exit::usage, asked.scenario + ": cannot be read");
         if (asked.rewrite) return rewrite_scenario(asked.scenario, *text);
-        return live_scenario(*text, detail_for(asked));
+        return live_scenario(*text, detail_for(asked), asked.report);
     }
     const auto tape = tape_of(asked);
     if (!tape) return Exit::usage;
-    return live(*tape, detail_for(asked), asked.twice ? Lives::twice : Lives::once);
+    return live(*tape, detail_for(asked), asked.twice ? Lives::twice : Lives::once, asked.report);
 }
 
 // A life may crash the process during the reduction. Then it starts again, with a process for each
@@ -434,6 +435,8 @@ void add_sim_verbs(const Verb& program) {
     one.add_flag("--story", asked->story, "every decision in words").excludes({"--trace"});
     one.add_flag("--check-determinism", asked->twice, "runs it twice; prints the difference")
         .excludes({"--trace", "--story", "--scenario"});
+    one.add_option("--report", asked->report, "writes the life to this file as an HTML page")
+        .excludes({"--trace", "--story", "--rewrite", "--check-determinism"});
     one.runs([asked] { return run(*asked); });
     const Verb less = program.add_verb("shrink", "reduces a failing life to few faults");
     add_which(less);

@@ -16,6 +16,7 @@ void add_verbs(const Verb& program) {
     add_wait(program, Reach::by_kubectl);
     kubectl::add_members(program);
     add_explain(program, Reach::by_kubectl);
+    add_report(program, Reach::by_kubectl);
     add_log(program, Reach::by_kubectl);
     add_recover(program, Reach::by_kubectl);
     add_journal(program, Reach::by_kubectl);

@@ -1,0 +1,175 @@
+// The summary of an incident claims what the journals show, and no more.
+#include <gtest/gtest.h>
+
+#include "incident/account.hpp"
+#include "tests/support/memory_journal.hpp"
+
+namespace quorate::incident {
+namespace {
+
+#define EXPECT_SAYS(text) EXPECT_PRED_FORMAT2(testing::IsSubstring, text, summary())
+
+class Summary : public testing::Test {
+  protected:
+    Summary() {
+        for (std::uint32_t i = 0; i < 3; ++i) {
+            const std::string name = "q-" + std::to_string(i);
+            settings.addresses.push_back({name, name, name});
+            members.members.push_back({MemberId{i + 1}, name, {name}});
+        }
+    }
+
+    // Three members serve at second 1, and the first `journals` of them have a journal.
+    void begin(std::uint32_t journals, Instant since = {}) {
+        for (std::uint32_t agent = 0; agent < journals; ++agent) {
+            accounts.emplace_back(Ordinal{agent}, since);
+            start(agent, 1);
+        }
+    }
+    void start(std::uint32_t agent, int second) {
+        settings.self = Ordinal{agent};
+        see(agent, second, AgentStarted{settings, 1, {}}, issuing(StartEtcd{}));
+        see(agent, second, CommandEnded{command, Done{}, EtcdSpawned{7}});
+        see(agent, second, MembersSeen{members});
+        probe(agent, second, "sss");
+    }
+    void see(std::uint32_t agent, int second, Observation seen, const Decision& decision = {}) {
+        const Event event{EventSeq{++events}, Instant{} + seconds(second), std::move(seen)};
+        accounts[agent].add(event, decision, event.at);
+    }
+    // A letter for each replica: it serves, only answers, or is silent (-).
+    void probe(std::uint32_t agent, int second, const std::string& letters) {
+        for (std::uint32_t i = 0; i < 3; ++i) {
+            MemberStatus status;
+            status.answers = letters[i] != '-';
+            status.serves = letters[i] == 's';
+            status.member_id = MemberId{i + 1};
+            status.leader = MemberId{letters.find('s') + 1};
+            status.term = Term{status.leader.value + 1};
+            see(agent, second, ReplicaProbed{Ordinal{i}, status});
+        }
+    }
+    Decision issuing(CommandBody body) {
+        ++command.value;
+        return {{{RuleId::P01, Machine::process, Verdict::taken, 0, 1, {}, {}}},
+                {{command, {}, std::move(body)}}};
+    }
+    std::string summary() const {
+        std::string text;
+        for (const std::string& sentence : summary_of(incident_of(accounts)))
+            text += sentence + " ";
+        return text;
+    }
+
+    const EtcdExited killed{{ExitClass::killed, 0, 9, ""}};
+    Settings settings;
+    MemberList members;
+    CommandId command;
+    std::uint64_t events = 0;
+    std::vector<Account> accounts;
+};
+
+TEST_F(Summary, WithoutEventsAllIsUnknown) { EXPECT_SAYS("Faults are unknown."); }
+
+TEST_F(Summary, AHealthyClusterHasNoFault) {
+    begin(1);
+    probe(0, 30, "sss");
+    EXPECT_SAYS("what replicas 1 and 2 saw and did is unknown.");
+    EXPECT_SAYS("The journals show no fault. The journals show no loss of quorum.");
+    EXPECT_SAYS("replicas 0, 1 and 2 were serving (leader: replica 0, term 2).");
+}
+
+TEST_F(Summary, QuorumIsLostWhenAMajorityIsKnownNotToServe) {
+    begin(2);
+    see(1, 10, killed);
+    for (const std::uint32_t agent : {0U, 1U}) {
+        probe(agent, 11, "a--");
+        probe(agent, 18, "s-s");
+    }
+    EXPECT_SAYS("etcd on replica 1 was killed by signal 9 at 00:00:10");
+    EXPECT_SAYS("no working quorum for 7.0 s from 00:00:11.");
+    EXPECT_SAYS("replica 1 was not running etcd.");
+}
+
+TEST_F(Summary, AnAgentThatIsCutOffDoesNotKnowThatQuorumIsLost) {
+    begin(1);
+    probe(0, 10, "a--");
+    probe(0, 20, "sss");
+    EXPECT_SAYS("Quorum may have been lost; no reachable member served for 10.0 s");
+}
+
+TEST_F(Summary, MembersThatServeOverruleAnAgentThatIsCutOff) {
+    begin(2);
+    for (const int second : {10, 20}) {
+        probe(0, second, "a--");
+        probe(1, second, "-ss");
+    }
+    EXPECT_SAYS("1 fault: replica 0 stopped serving at 00:00:10.");
+    EXPECT_SAYS("no loss of quorum.");
+    EXPECT_SAYS("(leader: replica 1, term 3)");
+}
+
+TEST_F(Summary, TheTimeAfterACrashIsUnknown) {
+    begin(1);
+    probe(0, 10, "sss");
+    start(0, 15);
+    EXPECT_SAYS("restarted without a clean stop");
+    EXPECT_SAYS("quorum is unknown for 5.0 s from 00:00:10.");
+}
+
+TEST_F(Summary, TheTimeInWhichAnAgentHangsIsUnknown) {
+    begin(1);
+    see(0, 10, TimerFired{}, issuing(WakeAt{Instant{} + seconds(12)}));
+    see(0, 30, TimerFired{});
+    probe(0, 31, "sss");
+    EXPECT_SAYS("recorded nothing for 20.0 s");
+    EXPECT_SAYS("quorum is unknown for 21.0 s from 00:00:10.");
+}
+
+TEST_F(Summary, AStopOnRequestIsNoOutage) {
+    begin(3);
+    for (const std::uint32_t agent : {0U, 1U, 2U}) {
+        const int asked = agent == 0 ? 11 : 10;  // the leader stops last
+        probe(agent, 10, "a--");
+        see(agent, asked, StopRequested{});
+        see(agent, asked, EtcdExited{{ExitClass::stopped, 0, 15, ""}}, issuing(ExitAgent{}));
+        start(agent, 610);
+    }
+    EXPECT_SAYS("no fault.");
+    EXPECT_SAYS("no loss of quorum; the cluster was stopped on request for 10 min 0 s");
+}
+
+TEST_F(Summary, OnlyCommandsThatSucceededCountAsDone) {
+    begin(1);
+    see(0, 2, killed, issuing(RemoveMember{{}, MemberId{2}, {}}));
+    see(0, 3, CommandEnded{command, Refused{}, {}});
+    see(0, 3, TimerFired{}, issuing(RemoveMember{{}, MemberId{3}, {}}));
+    see(0, 4, CommandEnded{command, Done{}, {}});
+    see(0, 4, TimerFired{}, issuing(AddLearner{}));
+    EXPECT_SAYS("Quorate removed replica 2 from etcd; the outcome of 1 action is unknown.");
+}
+
+TEST_F(Summary, ALaterStartKeepsTheStateAndDropsTheEvents) {
+    begin(1, Instant{} + seconds(20));
+    see(0, 10, killed);
+    see(0, 30, TimerFired{});
+    EXPECT_SAYS("from 00:00:20 to 00:00:30 UTC on 1970-01-01, based on 1 journal event of");
+    EXPECT_SAYS("no fault.");
+    EXPECT_SAYS("replica 0 was not running etcd.");
+}
+
+TEST_F(Summary, AJournalIsReadFromItsSnapshotUpToItsDamage) {
+    test::MemoryJournal journal;
+    journal.state.replica.phase = ReplicaPhase::parked;
+    journal.state.replica.reason = "the disk is read-only";
+    journal.take_snapshot();
+    for (int i = 0; i < 4; ++i)
+        journal.take(TimerFired{});
+    journal.records[2].entry.event = "\xff";
+    EXPECT_EQ(accounts.emplace_back(Ordinal{0}).read(journal), "event 3 cannot be read");
+    EXPECT_SAYS("2 journal events");
+    EXPECT_SAYS("replica 0 was last seen parked (the disk is read-only).");
+}
+
+}  // namespace
+}  // namespace quorate::incident

@@ -1,0 +1,8 @@
+test('incident', executable('incident_test', 'incident_test.cpp',
+  include_directories: root, link_with: incident_lib, dependencies: gtest_main), suite: 'unit')
+
+hostile_page = executable('hostile_page', 'hostile_page.cpp', include_directories: root, link_with: incident_lib,
+  override_options: wait_for_others)
+# Debian's own Python, which has python3-selenium.
+test('incident_page', find_program('/usr/bin/python3'), args: [files('page_test.py'), source_root, quorate, hostile_page],
+  depends: [quorate, quorate_sim, hostile_page], env: quiet, suite: 'e2e', timeout: 600)
