@@ -70,6 +70,19 @@ TEST_P(MigrationKilled, WithItsClusterIsResumedAfterARestart) {
     expect_that_another_apply_completes();
 }
 
+using MigrationInterrupted = MigrationUnderLoad;
+
+TEST_F(MigrationInterrupted, AlsoSwitchesTheClientsWhenThePrintedCommandIsTyped) {
+    plan();
+    start_apply();
+    hold_at(Moment::following);
+    apply.kill();
+    const Ran typed = type(cluster->status()["interrupted"]["go_on"]);
+    ASSERT_EQ(typed.status, 0) << typed.err;
+    EXPECT_NE(typed.out.find("running: "), std::string::npos) << typed.out;
+    expect_migrated();
+}
+
 using LongMigrationKilled = MigrationUnderLoad;
 
 // Each kill hits the run that resumes after the last one.

@@ -5,6 +5,7 @@
 #include "adapters/local/desired.hpp"
 #include "adapters/local/record.hpp"
 #include "core/base/names.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration_state.hpp"
@@ -46,7 +47,9 @@ Interrupted interrupted_migration(const MigrationState& state, const std::string
             is_switching(state) ? "at its end; the old store may refuse writes now"
                                 : "while it was " + std::string(name_of_enumerator(state.phase)) +
                                       "; the old store serves",
-            "quorate migrate apply --token " + state.token + dir, "quorate migrate abort" + dir};
+            "quorate migrate apply --token " + state.token + dir +
+                (state.then.empty() ? "" : " --then " + as_word(state.then)),
+            "quorate migrate abort" + dir};
 }
 
 std::optional<Interrupted> find_interrupted(const local::Layout& layout) {

@@ -107,6 +107,7 @@ Exit apply(const MigrateArguments& arguments) {
         return apply_when_done(layout, *state, arguments.then);
     if (auto unused = must_have_no_client_writes(layout, *state); !unused)
         return fail(Exit::refused, unused.error());
+    state->then = arguments.then;
     return drive(layout, *state, false, *timeout, arguments.then);
 }
 
@@ -117,7 +118,8 @@ Exit status(const MigrateArguments& arguments) {
     const auto state = read_migration(layout);
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
-        std::cout << "no migration was planned" << std::endl;
+        std::cout << "no migration was planned in " << layout.root().string()
+                  << "; name another cluster with --dir" << std::endl;
         return Exit::ok;
     }
     const MigrationState& now = **state;
@@ -131,6 +133,8 @@ Exit status(const MigrateArguments& arguments) {
     }
     std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
     if (now.revision != Revision{}) std::cout << ", at revision " << now.revision.value;
+    if (now.phase == MigrationPhase::done)
+        std::cout << "; an API server that still uses this store cannot write";
     std::cout << "\n" << render(find_interrupted(layout)) << std::flush;
     return Exit::ok;
 }

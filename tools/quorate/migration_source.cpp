@@ -100,7 +100,8 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
         if (::access(place.c_str(), X_OK) != 0) return failed("read", errno, place);
         return open_directory(place, scratch, setup);
     }
-    return refused(std::string("is no source; name ") + migration_source_help, place);
+    if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
+    return refused(std::string("is not a source; name ") + migration_source_help, place);
 }
 
 MigrationSource with_absolute_paths(MigrationSource source) {

@@ -71,7 +71,8 @@ Result<std::optional<MigrationState>> read_migration(const local::Layout& layout
                              enumerator_named<MigrationPhase>(json.at("phase")),
                              json.at("replicas").get<std::uint32_t>(),
                              Revision{json.at("revision").get<std::int64_t>()},
-                             {}};
+                             {},
+                             json.value("then", "")};
         for (const auto& command : json.value("commands", nlohmann::json::array()))
             state.commands.push_back(read_command(command));
         return std::optional(state);
@@ -92,6 +93,7 @@ Result<void> write_migration(const local::Layout& layout, const MigrationState& 
                                  {"phase", name_of_enumerator(state.phase)},
                                  {"replicas", state.replicas},
                                  {"revision", state.revision.value},
+                                 {"then", state.then},
                                  {"commands", commands}};
     return replace_file(file_in(layout), json_lines(json) + "\n");
 }

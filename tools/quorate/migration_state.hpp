@@ -37,6 +37,7 @@ struct MigrationState {
     std::uint32_t replicas = 0;  // that the new cluster had before it was paused; 0: not paused yet
     Revision revision;           // the migration has written no later one to the new cluster
     std::vector<MigrationCommand> commands;  // the last ones, oldest first
+    std::string then;  // --then of the last `apply`, for the command that continues it
 };
 
 // The source may refuse writes although the migration is not done.
