@@ -250,6 +250,10 @@ MemberStatus Client::status(Span deadline) {
     return member;
 }
 
+Answer<Done> Client::read_as_new_client(Span deadline) {
+    return done(linearizable_read(*wire_->link->another(), deadline_after(deadline)));
+}
+
 Answer<std::vector<Alarm>> Client::alarms(Span deadline) {
     return then<std::vector<Alarm>>(
         call(*wire_->link, methods::status, {}, deadline_after(deadline)), alarms_from_wire);

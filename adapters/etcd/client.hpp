@@ -63,6 +63,8 @@ class Client {
     // Never fails: `answers` and `serves` are false when that part was not answered in time. The
     // alarms are those of the whole cluster, as this member knows them.
     MemberStatus status(Span deadline);
+    // A linearizable read over a new connection, which is closed afterwards.
+    Answer<Done> read_as_new_client(Span deadline);
 
     // The alarms as this member knows them (no quorum needed). `disarm` needs their member and
     // kind.

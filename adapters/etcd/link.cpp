@@ -97,6 +97,15 @@ Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std:
     return link;
 }
 
+std::unique_ptr<Link> Link::another() {
+    std::unique_ptr<Link> link(new Link(url_, tls_, address_));
+    const std::lock_guard lock(mutex_);
+    link->channel_ = connect(channel_.allowed);
+    link->stamps_ = stamps_;
+    link->of_files_ = of_files_;
+    return link;
+}
+
 Result<Link::Channel> Link::connect_by_files() {
     auto now = stamps();
     if (!of_files_ || now != stamps_) {

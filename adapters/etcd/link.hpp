@@ -39,6 +39,9 @@ class Link {
     static Result<std::unique_ptr<Link>> create(Url url, std::optional<Tls> tls,
                                                 std::string address = {});
 
+    // A link to the same member with the credentials now in use, and a connection of its own.
+    std::unique_ptr<Link> another();
+
     // `method`: the full path, "/etcdserverpb.KV/Range". Fails fast: a call to a member that cannot
     // be reached is refused; it does not wait for the member.
     Answer<std::string> call(const char* method, const std::string& request, gpr_timespec until);

@@ -20,6 +20,7 @@
 #include "adapters/host/conditions_of.hpp"
 #include "adapters/host/etcd_arguments.hpp"
 #include "adapters/host/findings.hpp"
+#include "adapters/host/health.hpp"
 #include "adapters/host/journaling.hpp"
 #include "adapters/host/members.hpp"
 #include "adapters/host/notices_of.hpp"
@@ -191,6 +192,8 @@ class Agent {
             // An agent that wrote to the record runs. No cluster is founded before it has reported.
             peers_.ask_again();
         }
+        if (auto* exited = std::get_if<EtcdExited>(&observation))
+            health_.etcd_exited(engine_.state(), exited->exit);
         waiting_.push_back(std::move(observation));
         if (waiting_.size() > 1) return;  // already on its way
         loop_.post([this] { take(); });
@@ -246,19 +249,29 @@ class Agent {
         if (service_) service_->publish(engine_.state(), surroundings());
         if (conditions_)
             conditions_->are(conditions_of(
-                engine_.state(), {latest(), last_step_, control_plane_report(),
-                                  etcd_is_refused() ? certificates_->warning() : std::string()}));
+                engine_.state(), {latest(), last_step_, control_plane_report(), problems()}));
     }
 
-    Surroundings surroundings() const {
-        return {outbox_.etcd_pid(),
-                latest(),
-                store_->holder(),
-                control_plane_report(),
-                outbox_.etcd_trusts(),
-                certificates_ ? certificates_->warning() : std::string(),
-                outbox_.former_data().found(),
-                backup_ ? std::optional(backup_->report()) : std::nullopt};
+    StatusExtras surroundings() const {
+        return {.etcd_pid = outbox_.etcd_pid(),
+                .latest = latest(),
+                .authority = store_->holder(),
+                .control_plane = control_plane_report(),
+                .etcd_trusts = outbox_.etcd_trusts(),
+                .certificate = certificates_ ? certificates_->warning() : std::string(),
+                .former_data = outbox_.former_data().found(),
+                .backup = backup_ ? std::optional(backup_->report()) : std::nullopt,
+                .problems = problems(),
+                .checked = health_.passed_at()};
+    }
+
+    std::vector<Problem> problems() const {
+        std::vector<Problem> all = health_.problems(engine_.state());
+        if (!etcd_is_refused()) return all;
+        // The certificate is why connections fail, and a restart would not help.
+        std::erase_if(all, [](const Problem& one) { return one.unready == "NoNewConnections"; });
+        all.insert(all.begin(), certificates_->problem());
+        return all;
     }
 
     // The prober may use connections that are older than the certificate. New connections to this
@@ -289,7 +302,7 @@ class Agent {
         return control_plane_ ? std::optional(control_plane_->report()) : std::nullopt;
     }
 
-    // Usable: /readyz reports etcd as ready (S15), and the core is not about to stop it.
+    // Usable: etcd serves linearizable reads (S15), and the core is not about to stop it.
     EtcdUse use_of_etcd() const {
         const State& state = engine_.state();
         return is_ready(state, own_status()) && state.process.phase == ProcessPhase::serving
@@ -397,6 +410,7 @@ class Agent {
                            "the system clock jumped by " + std::to_string(jump.us / 1'000'000) +
                                " s; deadlines here are not affected, certificates may be");
             if (backup_) backup_->read_state();
+            health_.tick(engine_.state(), outbox_.etcd_pid());
             publish();  // indexes change without events; this shows them to people
             leave_unheard();
             announce();
@@ -405,7 +419,10 @@ class Agent {
     }
 
     void announce() {
-        const auto findings = findings_of(diagnosis_of(engine_.state(), latest()));
+        auto findings = findings_of(diagnosis_of(engine_.state(), latest()));
+        for (const Problem& p : problems())
+            findings.push_back(
+                {Topic::replica, config_.self, p.since, p.what, p.doing, p.step, p.command});
         const Prompt prompt = prompt_of(settings_, config_.places.volume.parent_path());
         for (Notice& notice : announcer_.news(findings, prompt, clock_.now())) {
             log_->line(log::Level::warning, notice.text);
@@ -458,28 +475,19 @@ class Agent {
     }
 
     http::Page page(std::string_view path) {
+        MemberStatus own = own_status();
+        if (first_unready(problems()) != nullptr) own.serves = false;
         if (path == "/metrics") {
+            metrics_.ready_is(is_ready(engine_.state(), own));
             metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
             return {200, metrics_.text(), "text/plain; version=0.0.4"};
         }
-        if (path == "/status") {
-            Surroundings now = surroundings();
-            return {200,
-                    status_json(engine_.state(), {now.etcd_pid,
-                                                  std::move(now.latest),
-                                                  now.authority,
-                                                  std::move(now.control_plane),
-                                                  std::move(now.etcd_trusts),
-                                                  std::move(now.certificate),
-                                                  {},
-                                                  std::move(now.former_data),
-                                                  std::move(now.backup)}),
-                    "application/json"};
-        }
+        if (path == "/status")
+            return {200, status_json(engine_.state(), surroundings()), "application/json"};
         const Beside beside = !control_plane_             ? Beside::nothing
                               : control_plane_->running() ? Beside::running
                                                           : Beside::down;
-        return probe_page(path, engine_.state(), own_status(), beside);
+        return probe_page(path, engine_.state(), own, beside);
     }
 
     // An agent that cannot report to others still serves. Then the record alone decides.
@@ -528,6 +536,7 @@ class Agent {
     Tasks tasks_;
     Names names_;
     Prober prober_;
+    Health health_{loop_, config_, members_, prober_};
     Instant former_start_;
     Peers peers_;
     Outbox outbox_;

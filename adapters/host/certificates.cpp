@@ -137,6 +137,23 @@ bool Certificates::etcd_is_refused() const {
     return peer->second.end <= clock::wall();
 }
 
+Problem Certificates::problem() const {
+    Problem problem{.what = warning(),
+                    .doing = "the agent tries to renew the certificates every minute",
+                    .step = "fix this error, then renew the certificates",
+                    .command = {"quorate", "certificates", "rotate"},
+                    .unready = "CertificateExpired"};
+    if (const auto peer = found_.find("peer"); peer != found_.end())
+        problem.since = peer->second.end;
+    if (const auto ca = found_.find("ca"); ca != found_.end() && ca->second.end <= clock::wall()) {
+        problem.what = "certificate ca.crt expired " + utc_text(ca->second.end);
+        problem.doing = "agents never replace the certificate authority by themselves";
+        problem.step = "stop all replicas, replace the authority, and start them again";
+        problem.command.insert(problem.command.end(), {"--authority", "--finish"});
+    }
+    return problem;
+}
+
 std::string Certificates::warning() const {
     // etcd reads its certificate at each handshake: without the files new connections fail.
     if (found_.size() < spec_.names.size() && !complained_.empty())

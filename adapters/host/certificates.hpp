@@ -13,6 +13,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/host/problem.hpp"
 #include "adapters/log/log.hpp"
 #include "adapters/pki/pki.hpp"
 #include "core/base/ids.hpp"
@@ -55,6 +56,8 @@ class Certificates {
     // A warning about files that cannot be read or do not belong together, or about the first
     // certificate that ends within 30 days, with the next step. Empty: no warning.
     std::string warning() const;
+    // The warning as the reason why the replica is not ready. Only if etcd_is_refused().
+    Problem problem() const;
 
   private:
     void check();

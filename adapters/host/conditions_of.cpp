@@ -55,9 +55,9 @@ std::string with_next_step(const std::string& reason, const std::string& next_st
 
 Condition member(const State& state, const ConditionExtras& extras) {
     const MemberStatus own = answer_of(extras.latest, state.facts.settings.self);
+    if (const Problem* problem = first_unready(extras.problems))
+        return no_member(problem->unready, with_next_step(problem->what, problem->step));
     if (is_ready(state, own)) return {"Member", Status::yes, "Voter", "serves as a voter"};
-    if (!extras.expired_certificate.empty())
-        return no_member("CertificateExpired", extras.expired_certificate);
     for (const Parked& why : parked_causes(state))
         if (why.replica)
             return no_member(why.by == ParkedBy::volume ? "VolumeUnreadable" : "Parked",

@@ -12,6 +12,7 @@
 
 #include "adapters/base/conditions.hpp"
 #include "adapters/host/control_plane_report.hpp"
+#include "adapters/host/problem.hpp"
 #include "core/model/decision.hpp"
 #include "core/model/state.hpp"
 
@@ -22,7 +23,7 @@ struct ConditionExtras {
     std::map<std::uint32_t, MemberStatus> latest = {};  // newest answers, by ordinal
     std::string last_step = {};                         // of the replica, as step_in() says it
     std::optional<ControlPlaneReport> control_plane = {};
-    std::string expired_certificate = {};  // of etcd, with the next step; empty: it is valid
+    std::vector<Problem> problems = {};
 };
 
 std::vector<Condition> conditions_of(const State& state, const ConditionExtras& extras);

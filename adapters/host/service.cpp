@@ -5,7 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/api/server.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/host/causes.hpp"
 #include "adapters/host/explained_of.hpp"
+#include "adapters/host/health.hpp"
 #include "adapters/host/private_etcd.hpp"
 #include "adapters/host/settings.hpp"
 #include "adapters/host/status.hpp"
@@ -31,7 +34,8 @@ std::string blocked_by(const AgentConfig& config) {
 struct Service::Shared {
     std::mutex mutex;
     State state;
-    Surroundings surroundings;
+    StatusExtras extras;
+    Instant published_at;  // since boot; the main thread publishes every second
     std::deque<api::Explained> recent;
     AgentConfig config;
     std::function<void(std::string)> approve;
@@ -39,13 +43,17 @@ struct Service::Shared {
 
     std::string status() {
         const std::lock_guard guard(mutex);
-        std::optional<api::Explained> last;
-        for (auto it = recent.rbegin(); it != recent.rend() && !last; ++it)
-            if (!it->reason.empty()) last = *it;
-        return status_json(
-            state, {surroundings.etcd_pid, surroundings.latest, surroundings.authority,
-                    surroundings.control_plane, surroundings.etcd_trusts, surroundings.certificate,
-                    last, surroundings.former_data, surroundings.backup});
+        StatusExtras now = extras;
+        for (auto it = recent.rbegin(); it != recent.rend() && !now.last_decision; ++it)
+            if (!it->reason.empty()) now.last_decision = *it;
+        if (const Span age = clock::since_boot() - published_at; age >= hangs_after) {
+            now.problems = {causes::agent_is_stuck(config)};
+            now.problems.front().since = clock::wall() - age;
+            // Its probes are as old as its last step.
+            for (auto& [ordinal, answer] : now.latest)
+                answer = {};
+        }
+        return status_json(state, now);
     }
 
     Result<std::vector<api::Explained>> recently(std::uint32_t last,
@@ -169,10 +177,11 @@ void Service::decided(const Record& record) {
     shared_->server->publish(explained);
 }
 
-void Service::publish(const State& state, Surroundings surroundings) {
+void Service::publish(const State& state, StatusExtras extras) {
     const std::lock_guard guard(shared_->mutex);
     shared_->state = state;
-    shared_->surroundings = std::move(surroundings);
+    shared_->extras = std::move(extras);
+    shared_->published_at = clock::since_boot();
 }
 
 }  // namespace quorate::host

@@ -4,31 +4,15 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/host/agent.hpp"
-#include "adapters/host/backup_report.hpp"
-#include "adapters/host/former_data.hpp"
+#include "adapters/host/status.hpp"
 #include "core/engine/ports.hpp"
 
 namespace quorate::host {
-
-// Facts about the agent's surroundings that are not part of the core's state.
-struct Surroundings {
-    std::int32_t etcd_pid = 0;
-    std::map<std::uint32_t, MemberStatus> latest;  // newest probes, by ordinal
-    std::optional<Ordinal> authority;              // the replica that holds the lease
-    std::optional<ControlPlaneReport> control_plane;
-    std::vector<std::string> etcd_trusts;  // Outbox::etcd_trusts
-    std::string certificate;               // Certificates::warning
-    FormerData former_data;
-    std::optional<BackupReport> backup;
-};
 
 class Service {
   public:
@@ -39,7 +23,7 @@ class Service {
     Service& operator=(const Service&) = delete;
 
     void decided(const Record& record);
-    void publish(const State& state, Surroundings surroundings);
+    void publish(const State& state, StatusExtras extras);
 
   private:
     struct Shared;

@@ -171,11 +171,22 @@ Json backup_json(const std::optional<BackupReport>& backup) {
     return json;
 }
 
+Json own_problems_json(const std::vector<Problem>& problems) {
+    Json json = Json::array();
+    for (const Problem& one : problems)
+        json.push_back({{"what", one.what},
+                        {"since_us", one.since.us},
+                        {"doing", one.doing},
+                        {"step", one.step},
+                        {"command", one.command}});
+    return json;
+}
+
 Json self_json(const State& state, const StatusExtras& extras) {
     const Ordinal self = state.facts.settings.self;
     const MemberStatus newest = answer_of(state, extras, self);
     Json json = member_json(state, extras, self);
-    json["ready"] = is_ready(state, newest);
+    json["ready"] = is_ready(state, newest) && first_unready(extras.problems) == nullptr;
     json["phase"] = phase_word(Machine::replica, state.replica.phase);
     json["awaits_peers"] = awaits_peers(state, newest);
     json["agent_pid"] = ::getpid();
@@ -184,12 +195,9 @@ Json self_json(const State& state, const StatusExtras& extras) {
     json["etcd_exit"] = etcd_exit_json(state);
     json["etcd_trusts"] = extras.etcd_trusts;
     json["certificate"] = extras.certificate.empty() ? Json() : Json(extras.certificate);
-    json["authentication"] =
-        newest.refuses_agents
-            ? Json(
-                  "etcd's authentication refuses the agents, so no member can be added or "
-                  "replaced; add their user: docs/machine/access.md#users-of-etcd")
-            : Json();
+    json["etcd_failures"] = state.process.failures;
+    json["problems"] = own_problems_json(extras.problems);
+    json["checked_us"] = extras.checked.us;
     json["set_aside"] = set_aside_json(extras.former_data);
     json["backup"] = backup_json(extras.backup);
     if (extras.etcd_pid != 0) json["etcd_pid"] = extras.etcd_pid;

@@ -13,6 +13,7 @@
 #include "adapters/host/backup_report.hpp"
 #include "adapters/host/control_plane_report.hpp"
 #include "adapters/host/former_data.hpp"
+#include "adapters/host/problem.hpp"
 #include "core/model/state.hpp"
 #include "core/rules/recovery_plan.hpp"
 
@@ -29,6 +30,8 @@ struct StatusExtras {
     std::optional<api::Explained> last_decision = {};
     FormerData former_data = {};
     std::optional<BackupReport> backup = {};  // nullopt: no store is configured
+    std::vector<Problem> problems = {};
+    Instant checked = {};  // Health::passed_at
 };
 
 std::string status_json(const State& state, const StatusExtras& extras);

@@ -7,7 +7,6 @@
 
 #include "core/explain.hpp"
 #include "core/parked.hpp"
-#include "core/rules/readiness.hpp"
 
 namespace quorate::metrics {
 
@@ -99,10 +98,10 @@ void Metrics::certificate_ends(const std::string& name, Instant wall) {
         .Set(static_cast<double>(wall.us) / 1e6);
 }
 
+void Metrics::ready_is(bool ready) { families_->ready.Set(ready ? 1 : 0); }
+
 void Metrics::state_is(const State& state) {
     const Facts& facts = state.facts;
-    const ProbeFact* own = facts.probes.find(facts.settings.self);
-    families_->ready.Set(own != nullptr && is_ready(state, own->status) ? 1 : 0);
     families_->etcd_running.Set(facts.etcd_running ? 1 : 0);
     families_->etcd_exits.Set(facts.exits);
     families_->authority.Set(state.authority.phase == AuthorityPhase::holding ? 1 : 0);

@@ -19,6 +19,7 @@ class Metrics {
 
     void decided(const Decision& decision);
     void state_is(const State& state);
+    void ready_is(bool ready);
     // Called only if there is a control plane. Before the first call it has no metrics.
     void control_plane_is(bool running, std::uint32_t exits);
     // Called only if the agent manages certificates; "peer" is peer.crt.

@@ -73,6 +73,9 @@ constexpr std::array kRows = {
 
     Row{ExitClass::bad_arguments,        "flag provided but not defined"},
     Row{ExitClass::bad_arguments,        "for flag -", "invalid value"},
+    Row{ExitClass::bad_arguments,        "for -", "invalid boolean value"},
+    Row{ExitClass::bad_arguments,        "flag needs an argument"},
+    Row{ExitClass::bad_arguments,        "bad flag syntax"},
     Row{ExitClass::bad_arguments,        "error verifying flags"},         // 3.4
     Row{ExitClass::bad_arguments,        "failed to verify flags"},
     Row{ExitClass::bad_arguments,        "conflicting environment variable"},
@@ -91,6 +94,8 @@ bool contains(std::string_view line, std::string_view text) {
 }
 
 bool may_be_cause(std::string_view line) {
+    // etcd logs this as a warning, and then exits.
+    if (contains(line, "failed to verify flags")) return true;
     return std::none_of(kNotFatal.begin(), kNotFatal.end(),
                         [&](std::string_view level) { return contains(line, level); });
 }
@@ -108,11 +113,21 @@ struct Match {
     std::string line;
 };
 
+// The first fatal line: what follows it is a stack trace, or the output of other goroutines.
+std::string complaint_in(const std::vector<std::string>& lines) {
+    for (const std::string& line : lines)
+        if (contains(line, R"("level":"fatal")") || contains(line, R"("level":"panic")") ||
+            contains(line, " C | ") || line.starts_with("panic: ") ||
+            line.starts_with("fatal error: "))
+            return line;
+    return lines.empty() || contains(lines.back(), R"("level":"info")") ? "" : lines.back();
+}
+
 Match find_cause(const std::vector<std::string>& lines) {
     for (auto line = lines.rbegin(); line != lines.rend(); ++line)
         if (const Row* row = may_be_cause(*line) ? match(kRows, *line) : nullptr)
             return {row->exit_class, *line};
-    return {ExitClass::unknown, lines.empty() ? "" : lines.back()};
+    return {ExitClass::unknown, complaint_in(lines)};
 }
 
 Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
@@ -123,7 +138,8 @@ Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
     // etcd handles SIGTERM and SIGINT and then raises them again; as PID 1 it exits with 0. Both
     // are an orderly stop, whichever process sent the signal.
     if (ending.signal == SIGTERM || ending.signal == SIGINT) return {ExitClass::stopped, last};
-    if (ending.signal == SIGKILL) return {ExitClass::killed, last};
+    // A killed process had no time to log why.
+    if (ending.signal == SIGKILL) return {ExitClass::killed, ""};
     if (ending.signal == 0 && ending.status == 0)
         return {ending.asked_to_stop ? ExitClass::stopped : ExitClass::unknown, last};
     return find_cause(lines);

@@ -14,6 +14,7 @@
 #include <sstream>
 #include <system_error>
 
+#include "adapters/process/classify.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/own_program.hpp"
 
@@ -45,7 +46,7 @@ std::string read_all(int fd) {
     return {};
 }
 
-Result<std::string> version_output(const fs::path& program) {
+Result<std::string> output_of(const fs::path& program, std::vector<std::string> words) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
         return refused(std::generic_category().message(errno), "pipe2");
@@ -55,13 +56,15 @@ Result<std::string> version_output(const fs::path& program) {
     ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
     ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
     std::string name = program.string();
-    std::string argument = "--version";
-    char* arguments[] = {name.data(), argument.data(), nullptr};
+    std::vector<char*> arguments{name.data()};
+    for (std::string& word : words)
+        arguments.push_back(word.data());
+    arguments.push_back(nullptr);
     pid_t pid = 0;
     // No environment: ETCD_... variables of this shell do not apply to the agents.
     char* environment[] = {nullptr};
     const int error =
-        ::posix_spawn(&pid, program.c_str(), &actions, nullptr, arguments, environment);
+        ::posix_spawn(&pid, program.c_str(), &actions, nullptr, arguments.data(), environment);
     ::posix_spawn_file_actions_destroy(&actions);
     ::close(ends[1]);
     if (error != 0) {
@@ -112,7 +115,7 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
                        path);
     if (::access(path.c_str(), X_OK) != 0)
         return refused("is not executable; name a working etcd with --etcd PATH", path);
-    auto output = version_output(path);
+    auto output = output_of(path, {"--version"});
     if (!output) return tl::unexpected(output.error());
     constexpr std::string_view heading = "etcd Version: ";
     const std::size_t at = output->find(heading);
@@ -128,6 +131,26 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
     if (const std::string refusal = version_refusal(version); !refusal.empty())
         return refused(refusal, path);
     return EtcdBinary{path, version};
+}
+
+// etcd has no dry run. It checks its flags first, and then exits at a data directory that cannot
+// exist [v3.6.16 etcdmain/etcd.go startEtcdOrProxyV2].
+Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra) {
+    if (extra.empty()) return {};
+    std::vector<std::string> words = flags_for(etcd.version);
+    words.emplace_back("--data-dir=/dev/null/none");
+    words.insert(words.end(), extra.begin(), extra.end());
+    const auto output = output_of(etcd.path, std::move(words));
+    if (!output) return tl::unexpected(output.error());
+    std::istringstream lines(*output);
+    for (std::string line; std::getline(lines, line);) {
+        const ChildExit exit = process::classify({.status = 1}, {line});
+        if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
+            return refused("etcd " + to_text(etcd.version) + " refuses them: " + exit.last_line +
+                               "; correct the setting, then run quorate up with it",
+                           "etcd_arguments");
+    }
+    return {};
 }
 
 }  // namespace quorate::cli

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "core/base/ids.hpp"
@@ -20,5 +21,8 @@ std::optional<std::filesystem::path> in_path(const std::string& name);
 
 // `named` is a path; empty: etcd from PATH, or else the one that came with this program.
 Result<EtcdBinary> find_etcd(const std::string& named);
+
+// Lets this etcd parse and validate the user's extra arguments. It opens no port and no data.
+Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra);
 
 }  // namespace quorate::cli

@@ -94,7 +94,7 @@ class OnOneMachine final : public AuthorityPlace {
         return {};
     }
     Exit await_steady() override {
-        return runs() ? await(layout_, {"steady", replicas()}, timeout_) : Exit::ok;
+        return runs() ? await_safe_restart(layout_, replicas(), timeout_) : Exit::ok;
     }
     Result<std::vector<Ordinal>> outdated(const std::vector<std::string>& trusted) override {
         std::vector<Ordinal> found;

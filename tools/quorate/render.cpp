@@ -62,6 +62,14 @@ std::string list_of(const Json& ordinals) {
     return text.empty() ? "none" : text;
 }
 
+bool is_among_problems(const Json& member, const std::string& trouble) {
+    for (const Json& problem : member.value("problems", Json::array()))
+        if (const std::string what = problem.value("what", "");
+            what.starts_with(trouble) || trouble.ends_with(what))
+            return true;
+    return false;
+}
+
 }  // namespace
 
 void spell_steps(Json& problems, const std::string& statefulset, const std::string& flags) {
@@ -98,7 +106,8 @@ std::string render_troubles(const Json& members) {
         for (const char* key : {"etcd_exit", "certificate", "authentication"})
             // Only the member's own agent reports this, unless its release is older.
             if (const auto trouble = member.find(key);
-                trouble != member.end() && trouble->is_string())
+                trouble != member.end() && trouble->is_string() &&
+                !is_among_problems(member, trouble->get<std::string>()))
                 text += text_in(member, "name") + ": " + trouble->get<std::string>() + "\n";
     return text;
 }

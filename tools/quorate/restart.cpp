@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "adapters/clock/clock.hpp"
 #include "adapters/host/settings.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "tools/quorate/agents.hpp"
@@ -13,6 +14,9 @@
 
 namespace quorate::cli {
 namespace {
+
+// An etcd that fails to start so often in a row will not start by itself.
+constexpr int failed_starts_max = 5;
 
 pid_t agent_of(const local::Layout& layout, Ordinal ordinal) {
     const auto agent = process::read_pid_file(layout.agent_pid(ordinal));
@@ -36,11 +40,35 @@ Outcome look(const local::Layout& layout, Ordinal ordinal, pid_t before) {
     if (parked.is_object() && parked["replica"] == ordinal.value)
         return {Came::parked, parked["reason"].get<std::string>() +
                                   "; next step: " + parked["next_step"].get<std::string>()};
+    const nlohmann::json exit = answer["self"].value("etcd_exit", nlohmann::json());
+    if (exit.is_string() && answer["self"].value("etcd_failures", 0) >= failed_starts_max)
+        return {Came::parked, exit.get<std::string>()};
     if (answer["self"]["ready"] != true) return {};
     return {Came::serves, {}};
 }
 
 }  // namespace
+
+Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout) {
+    const Instant asked = clock::wall();
+    const Awaited steady{"steady", replicas};
+    if (const Exit came = await(layout, steady, timeout); came != Exit::ok) return came;
+    const Instant deadline = clock::since_boot() + timeout;
+    for (std::uint32_t replica = 0; replica < replicas;) {
+        const nlohmann::json answer = answer_of(layout, Ordinal{replica});
+        // An agent of an older release makes no such checks.
+        if (answer.is_object() && answer["self"].value("checked_us", asked.us) >= asked.us)
+            ++replica;
+        else if (clock::since_boot() < deadline)
+            std::this_thread::sleep_for(look_period);
+        else
+            return fail(Exit::timed_out,
+                        "replica " + std::to_string(replica) + " passed no health check in " +
+                            host::to_text(timeout) +
+                            ", so it is not safe to restart a member; see quorate status");
+    }
+    return await(layout, steady, timeout);
+}
 
 bool serves(const local::Layout& layout, Ordinal ordinal) {
     const nlohmann::json answer = answer_of(layout, ordinal);

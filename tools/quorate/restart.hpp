@@ -5,6 +5,7 @@
 
 #include "adapters/local/layout.hpp"
 #include "core/base/instant.hpp"
+#include "tools/cli/exit.hpp"
 
 namespace quorate::cli {
 
@@ -13,6 +14,10 @@ struct Outcome {
     Came came = Came::not_yet;
     std::string why;  // when it does not serve: the reason
 };
+
+// Waits until the cluster is steady and every replica has passed a health check that began after
+// this call: a disk that has just begun to hang still looks steady. Prints why if that fails.
+Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout);
 
 // Stops the agent, which moves leadership to another member and stops its etcd. `up` starts the
 // agent again, which then reads its settings again.

@@ -286,6 +286,8 @@ Result<Plan> plan(const UpArguments& arguments) {
         named = (*before)->etcd.string();
     auto etcd = find_etcd(named);
     if (!etcd) return tl::unexpected(etcd.error());
+    if (auto fine = try_arguments(*etcd, plan.setup.choices.etcd_arguments); !fine)
+        return tl::unexpected(fine.error());
     plan.setup.etcd = etcd->path;
     if (arguments.etcd.empty() && *before) plan.setup.etcd_of = (*before)->etcd_of;
     if (auto fine = check_space(plan.layout, plan.desired.replicas); !fine)

@@ -8,7 +8,6 @@
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/etcd_binary.hpp"
-#include "tools/quorate/await.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restart.hpp"
 #include "tools/quorate/setup.hpp"
@@ -66,7 +65,7 @@ Exit one(const Upgrade& upgrade, Ordinal ordinal) {
 // cluster is steady.
 Exit all(const Upgrade& upgrade, std::uint32_t replicas) {
     for (std::uint32_t i = replicas; i-- > 0;) {
-        const Exit steady = await(upgrade.layout, {"steady", replicas}, upgrade.timeout);
+        const Exit steady = await_safe_restart(upgrade.layout, replicas, upgrade.timeout);
         if (steady != Exit::ok) return steady;
         if (const Exit done = one(upgrade, Ordinal{i}); done != Exit::ok) return done;
     }
@@ -81,7 +80,7 @@ Exit all(const Upgrade& upgrade, std::uint32_t replicas) {
 // the others is.
 Exit only(const Upgrade& upgrade, std::uint32_t replicas, Ordinal ordinal) {
     if (serves(upgrade.layout, ordinal)) {
-        const Exit steady = await(upgrade.layout, {"steady", replicas}, upgrade.timeout);
+        const Exit steady = await_safe_restart(upgrade.layout, replicas, upgrade.timeout);
         if (steady != Exit::ok) return steady;
     }
     return one(upgrade, ordinal);
@@ -98,6 +97,9 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto etcd = find_etcd(arguments.etcd);
     if (!etcd) return fail(Exit::usage, etcd.error());
+    if (const auto setup = read_setup(layout.setup()); setup && *setup)
+        if (auto fine = try_arguments(*etcd, (*setup)->choices.etcd_arguments); !fine)
+            return fail(Exit::usage, fine.error());
     const auto desired = local::read_desired(layout.desired());
     if (!desired || !*desired)
         return fail(Exit::failed, layout.desired().string() + " cannot be read");

@@ -103,6 +103,18 @@ TEST_F(BadInput, ABadValueIsNamed) {
     nothing_was_made();
 }
 
+TEST_F(BadInput, AnArgumentThatEtcdRefusesIsNamedInItsWords) {
+    for (const auto& [argument, words] : {std::pair{"--no-such=1", "not defined: -no-such"},
+                                          {"--heartbeat-interval=soon", "invalid value"},
+                                          {"--heartbeat-interval=900", "at least as 5 times"},
+                                          {"--heartbeat-interval", "needs an argument"},
+                                          {"--enable-pprof=maybe", "invalid boolean"},
+                                          {"--log-level=loud", "loud"}})
+        refused(try_up({"--set", std::string("etcd_arguments=") + argument}), usage,
+                {"etcd_arguments", words});
+    nothing_was_made();
+}
+
 TEST_F(BadInput, AFaultInQuorateYamlIsNamedWithItsLine) {
     fs::create_directories(dir);
     std::ofstream(dir / "quorate.yaml") << "probe_period: 1s\nstop_grase: 1s\n";

@@ -258,6 +258,14 @@ TEST(Classify, WithoutAClassTheLastLineIsKept) {
     EXPECT_EQ(classify(kFatal, {"a", "b"}).last_line, "b");
 }
 
+TEST(Classify, TheComplaintIsKeptRatherThanWhatFollowsIt) {
+    const std::string info = R"({"level":"info","msg":"promote member"})";
+    EXPECT_EQ(classify(kFatal, {info, R"({"level":"fatal","msg":"why"})", info}).last_line, "why");
+    EXPECT_EQ(classify(kPanic, {"panic: why", "goroutine 1", "main.go:1"}).last_line, "panic: why");
+    EXPECT_EQ(classify(kFatal, {info}).last_line, "");
+    EXPECT_EQ(classify({.signal = SIGKILL}, {"anything"}).last_line, "");
+}
+
 TEST(Classify, OfALineOfEtcdsLogTheWordsAreKept) {
     const std::string line =
         R"({"level":"fatal","ts":"2026-12-20T05:41:01.996Z","caller":"etcdmain/etcd.go:271",)"
