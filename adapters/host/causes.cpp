@@ -155,8 +155,8 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
     const std::string twice = mebibytes(allowed * 2);
     if (in_a_pod(config)) {
         // A StatefulSet does not roll out a change while its pods are not ready.
-        problem.step = "run helm upgrade with --set " + resources + "limits.memory=" + twice +
-                       "Mi or more, then delete this pod";
+        problem.step = "run helm upgrade with --reuse-values --set " + resources +
+                       "limits.memory=" + twice + "Mi or more, then delete this pod";
         problem.command = restart_command(config);
         return problem;
     }
