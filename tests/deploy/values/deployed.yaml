@@ -30,5 +30,5 @@ controlPlane:
             addVolumes: [{name: extra, emptyDir: {}}]
             addVolumeMounts: [{name: extra, mountPath: /extra}]
         service: {annotations: {team: db}}
-        headlessService: {annotations: {team: db}}
+        headlessService: {enabled: true, annotations: {team: db}}  # vCluster 0.20 has `enabled`
 quorate: {deployedEtcd: {certificates: my-certs}}
