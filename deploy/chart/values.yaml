@@ -77,8 +77,8 @@ controlPlane:
     env: []
     enableServiceLinks: false
 
-    highAvailability:
-      replicas: 1  # use 3 or 5 to survive failures; 0 pauses the cluster
+    # Without replicas, a new cluster gets 1, and an upgrade of a cluster of any other size is refused.
+    highAvailability: {}  # {replicas: 3} or 5 survives failures; 0 pauses the cluster
 
     scheduling:
       podManagementPolicy: Parallel  # or OrderedReady; to change it later, run kubectl quorate policy

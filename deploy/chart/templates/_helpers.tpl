@@ -124,6 +124,21 @@ release: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
+{{/* The number of replicas. The default must not scale an existing cluster: an upgrade with --set alone drops all
+     earlier values. */}}
+{{- define "quorate.replicas" -}}
+{{- $given := (.Values.controlPlane.statefulSet.highAvailability).replicas -}}
+{{- if kindIs "invalid" $given -}}
+{{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.name" .)).spec -}}
+{{- if ne (int .replicas) 1 -}}
+{{- fail (printf "controlPlane.statefulSet.highAvailability.replicas: not set, so this upgrade would scale etcd from %[1]d replicas to 1; keep your earlier values with --reuse-values or --values FILE, and if they lack the count, add --set controlPlane.statefulSet.highAvailability.replicas=%[1]d" (int .replicas)) -}}
+{{- end -}}
+{{- end -}}
+{{- $given = 1 -}}
+{{- end -}}
+{{- int64 $given -}}
+{{- end -}}
+
 {{- define "quorate.image" -}}
 {{- $image := .Values.quorate.image -}}
 {{- with $image.registry }}{{ . }}/{{ end }}{{ $image.repository }}
@@ -256,7 +271,7 @@ topologySpreadConstraints:
     "controlPlane" (dict
       "backingStore" (dict "etcd" (dict "embedded" (merge (dict "enabled" true) .Values.controlPlane.backingStore.etcd.embedded)))
       "statefulSet" (dict
-        "highAvailability" (dict "replicas" $set.highAvailability.replicas)
+        "highAvailability" (dict "replicas" (include "quorate.replicas" . | int64))
         "scheduling" (dict "podManagementPolicy" $set.scheduling.podManagementPolicy)
         "persistence" (dict "volumeClaim" (dict "enabled" (eq (include "quorate.claimed" .) "true")))))
     "quorate" (dict

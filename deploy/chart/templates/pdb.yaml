@@ -1,5 +1,5 @@
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.podDisruptionBudget.enabled }}
-{{- $replicas := int64 .Values.controlPlane.statefulSet.highAvailability.replicas }}
+{{- $replicas := include "quorate.replicas" . | int64 }}
 # Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
 # only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
 apiVersion: policy/v1

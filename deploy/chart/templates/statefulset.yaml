@@ -20,7 +20,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: {{ int64 $set.highAvailability.replicas }}
+  replicas: {{ include "quorate.replicas" . }}
   serviceName: {{ $name }}-headless
   podManagementPolicy: {{ $set.scheduling.podManagementPolicy }}
   selector:

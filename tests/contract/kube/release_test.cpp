@@ -238,6 +238,26 @@ TEST_F(Release, IsResizedOnlyWhenItCanBeAndHelmKeepsTheNewSize) {
     EXPECT_EQ(object("statefulsets", "q")["spec"], spec);
 }
 
+// --- Scaling -------------------------------------------------------------------------------------
+
+TEST_F(Release, IsScaledOnlyByAnExplicitReplicaCount) {
+    const std::string replicas = set + "highAvailability.replicas=";
+    const std::string unrelated = "quorate.clients={shop}";
+    const Words without_reuse{"helm", "upgrade", "--install", "q", chart, "--set", unrelated};
+    must(without_reuse);
+    await("statefulsets", "q", "/spec/replicas", 1);
+    for (const int count : {3, 0}) {
+        const std::string value = replicas + std::to_string(count);
+        must(helm(value));
+        EXPECT_THAT(run(without_reuse).err, AllOf(HasSubstr("--reuse-values"), HasSubstr(value)));
+        must(helm(unrelated));
+        await("statefulsets", "q", "/spec/replicas", count);
+    }
+    must(helm(replicas + "1"));
+    must(without_reuse);
+    await("statefulsets", "q", "/spec/replicas", 1);
+}
+
 // --- Causes --------------------------------------------------------------------------------------
 
 TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
