@@ -1,21 +1,22 @@
 #include "tools/xv/proxies.hpp"
 
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <array>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
-#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <future>
 #include <list>
 #include <map>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <thread>
+#include "adapters/base/files.hpp"
 
 namespace quorate::xv {
 namespace {
@@ -25,27 +26,32 @@ namespace fs = std::filesystem;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-unsigned port_in(const std::string& address) {
-    unsigned port = 0;
-    const std::size_t colon = address.find(':') + 1;
-    std::from_chars(address.data() + colon, address.data() + address.size(), port, 16);
-    return port;
-}
-
-// The inode of the socket from `local` to `remote`, from /proc/net/tcp; empty: there is none.
+// The inode of the socket from port `local` to port `remote` of 127.0.0.1; empty: there is none.
+// By sock_diag(7): reading /proc/net/tcp for each attempt of a member that is cut off takes so long
+// on a busy machine that the traffic of the other members stalls.
 std::string socket_of(unsigned local, unsigned remote) {
-    std::ifstream table("/proc/net/tcp");
-    std::string line;
-    while (std::getline(table, line)) {
-        std::istringstream fields(line);
-        std::string slot, from, to, skip, inode;
-        fields >> slot >> from >> to;
-        for (int i = 0; i < 6; ++i)
-            fields >> skip;
-        fields >> inode;
-        if (port_in(from) == local && port_in(to) == remote) return "socket:[" + inode + "]";
-    }
-    return {};
+    struct {
+        nlmsghdr header;
+        inet_diag_req_v2 body;
+    } request{};
+    request.header = {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, 0, 0};
+    request.body.sdiag_family = AF_INET;
+    request.body.sdiag_protocol = IPPROTO_TCP;
+    inet_diag_sockid& id = request.body.id;
+    id.idiag_sport = htons(static_cast<std::uint16_t>(local));
+    id.idiag_dport = htons(static_cast<std::uint16_t>(remote));
+    id.idiag_src[0] = id.idiag_dst[0] = htonl(asio::ip::address_v4::loopback().to_uint());
+    id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+    struct {
+        nlmsghdr header;
+        inet_diag_msg body;
+    } answer{};
+    const FileDescriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+    if (::send(kernel.get(), &request, sizeof request, 0) < 0 ||
+        ::recv(kernel.get(), &answer, sizeof answer, 0) < 0 ||
+        answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+        return {};
+    return "socket:[" + std::to_string(answer.body.idiag_inode) + "]";
 }
 
 bool has_open(pid_t pid, const std::string& socket) {
@@ -106,7 +112,6 @@ struct Proxies::Inside {
         std::weak_ptr<Connection> connection;
     };
 
-    // Reads the list of all connections of the machine, so it is asked only while some are cut.
     std::optional<std::uint8_t> owner(unsigned source, std::uint16_t port) const {
         const std::string inode = socket_of(source, port);
         if (inode.empty()) return std::nullopt;
