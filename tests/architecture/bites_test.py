@@ -114,7 +114,7 @@ class Blind(unittest.TestCase):
         for line in ("if (world_.oracles.recoverable()) return;",
                      "const bool lost = world_.oracles.has_lost(self_);",
                      "return world.oracles.served_at(o) < now;"):
-            self.assertIn("by an oracle", self.said("{ " + line + " }"), line)
+            self.assertIn("from an oracle", self.said("{ " + line + " }"), line)
 
     def test_what_an_adapter_has_is_allowed(self):
         for line in ("world_.oracles.issued(self_, command);", "if (x) world_.oracles.observed(1, o);",
