@@ -12,6 +12,7 @@
 #include "adapters/kube/quantity.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/environment.hpp"
+#include "tests/support/text_of.hpp"
 
 namespace quorate::kube {
 namespace {
@@ -176,6 +177,13 @@ TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
                            "--etcd-cafile=" + (dir / "ca.crt").string(),
                            "--etcd-certfile=" + (dir / "tls.crt").string(),
                            "--etcd-keyfile=" + (dir / "tls.key").string()});
+    // An API server may exit when it loses etcd before its post-start hooks have finished.
+    const Access access = guest.access();
+    ASSERT_TRUE(eventually([&] {
+        return run({"kubectl", "get", "--raw=/readyz", "--server", access.server,
+                    "--certificate-authority", access.ca})
+                   .status == 0;
+    }));
 
     // From here on etcd refuses the first certificate.
     const auto next = pki::sign_by_next(both).value();
@@ -187,7 +195,8 @@ TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
         const auto answer =
             guest.client()->get({"v1", "configmaps", "default", "first"}, Read::quorum, seconds(5));
         return answer && answer->ok();
-    }));
+    })) << store.at(0).log()
+        << quorate::test::text_of(access.ca.parent_path().parent_path() / "apiserver.log", 4'000);
 }
 
 // --- Resize --------------------------------------------------------------------------------------
