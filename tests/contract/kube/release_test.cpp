@@ -31,6 +31,20 @@ using Words = std::vector<std::string>;
 const std::string set = "controlPlane.statefulSet.";
 const std::string claim_size = set + "persistence.volumeClaim.size=";
 
+// An API server answers requests long before it reports that it is ready.
+void await_readiness(const Access& access) {
+    const Words probe{ApiServer::program().parent_path() / "kubectl",
+                      "get",
+                      "--raw=/readyz",
+                      "--token=admin-token",
+                      "--server",
+                      access.server,
+                      "--certificate-authority",
+                      access.ca};
+    if (!eventually([&] { return quorate::test::run(probe).status == 0; }))
+        throw std::runtime_error("kube-apiserver does not get ready");
+}
+
 struct Controllers {
     Controllers() {
         const Access access = shared_server().access();
@@ -40,6 +54,7 @@ struct Controllers {
                                       << "clusters: [{name: k, cluster: {server: '" << access.server
                                       << "', certificate-authority: " << access.ca << "}}]\n";
         fs::create_symlink(quorate::test::quorate_binary(), dir / "kubectl-quorate");
+        await_readiness(access);  // the controller manager waits only ten seconds, and then exits
         manager.start(
             {ApiServer::program().parent_path() / "kube-controller-manager", "--kubeconfig",
              dir / "config", "--secure-port=0", "--leader-elect=false",
@@ -179,11 +194,7 @@ TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
                            "--etcd-keyfile=" + (dir / "tls.key").string()});
     // An API server may exit when it loses etcd before its post-start hooks have finished.
     const Access access = guest.access();
-    ASSERT_TRUE(eventually([&] {
-        return run({"kubectl", "get", "--raw=/readyz", "--server", access.server,
-                    "--certificate-authority", access.ca})
-                   .status == 0;
-    }));
+    await_readiness(access);
 
     // From here on etcd refuses the first certificate.
     const auto next = pki::sign_by_next(both).value();
