@@ -9,6 +9,10 @@ add_project_arguments(compiler.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast',
   '-g1'), language: 'cpp')
 
+# Files that are compiled together are included by absolute path. Without this, __FILE__ would put the folder of the
+# checkout into the program, and a second checkout could not use the compiler cache of the first.
+add_project_arguments('-fmacro-prefix-map=@0@/='.format(meson.project_build_root()), language: 'cpp')
+
 add_project_link_arguments(compiler.get_supported_link_arguments('-fuse-ld=lld'), language: 'cpp')
 
 # What Debian hardens its own packages with. Sanitizers check the same and more.
