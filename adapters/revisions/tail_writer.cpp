@@ -96,13 +96,13 @@ Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
     return size;
 }
 
-Result<bool> TailWriter::is_whole(store::ObjectStore& store) const {
+Result<bool> TailWriter::is_whole(store::ObjectStore& store, Revision until) const {
     const auto objects = store.objects();
     if (!objects) return tl::unexpected(objects.error());
     if (!is_stored(*objects, snapshot_)) return false;
     const std::vector<Piece> pieces = pieces_of(*objects, snapshot_);
     const Revision stored = pieces.empty() ? snapshot_.content.revision : pieces.back().last;
-    return !pending_.empty() || stored >= reached_;
+    return stored >= until;
 }
 
 Result<bool> TailWriter::read_back(store::ObjectStore& store,
@@ -132,13 +132,15 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
         unread_->pieces.pop_front();
         if (clock::since_boot() >= end) return false;
     }
-    unread_->log.append(log_);
-    log_ = std::move(unread_->log);
-    unread_.reset();
     return true;
 }
 
 Result<bool> TailWriter::prove(etcd::Client& member) {
+    if (unread_) {
+        unread_->log.append(log_);
+        log_ = std::move(unread_->log);
+        unread_.reset();
+    }
     const auto answer = member.hash(reached_, proof_deadline);
     const auto* said = std::get_if<ContentHash>(&answer);
     if (said == nullptr) return false;

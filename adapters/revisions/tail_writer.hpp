@@ -59,8 +59,9 @@ class TailWriter {
     // Writes what was taken, and returns its size there, in bytes.
     Result<std::uint64_t> write(store::ObjectStore& to);
 
-    // Whether the store has the snapshot and all that was taken after it, by names and sizes.
-    Result<bool> is_whole(store::ObjectStore& store) const;
+    // Whether the store has the snapshot and all changes up to `until`, by names and sizes.
+    // During this and read_back(), another thread may take and write changes.
+    Result<bool> is_whole(store::ObjectStore& store, Revision until) const;
 
     // Reads back what another writer has left, which prove() needs, for about as long as `during`:
     // new changes must not wait for it. False: there is more. Refused: it is damaged. `workplace`:
@@ -70,7 +71,7 @@ class TailWriter {
 
     bool can_prove() const { return knows_snapshot_; }
     // Compares the snapshot and all changes after it with the member's own hash. False: it gave
-    // none. Refused: they differ.
+    // none. Refused: they differ. Only after read_back() has returned true.
     Result<bool> prove(etcd::Client& member);
 
   private:

@@ -309,7 +309,7 @@ RC_GTEST_PROP(BackupLaw, HasAllThatWasReadWhenTheStoreIsBack, ()) {
     const auto sent = spool.send(store, first.name);
     RC_ASSERT(sent && !sent->lacks_snapshot && sent->left.empty());
     RC_ASSERT((*spool.open())->objects()->empty());
-    const bool is_whole = *tail.is_whole(store);
+    const bool is_whole = *tail.is_whole(store, tail.reached());
     RC_ASSERT(is_whole || has_lost);
     test::classify(was_killed, "killed");
     test::classify(!is_whole, "the store has lost a part");

@@ -158,6 +158,30 @@ class Follower {
     }
 
   private:
+    // A store may hang for longer than etcd keeps its changes. So when `call` takes long, another
+    // thread spools them meanwhile: `call` must not change the tail or the member.
+    template <class Call>
+    std::invoke_result_t<Call> while_reading(const Call& call) {
+        std::jthread reader;
+        std::promise<void> ended;  // its destruction, just before the join, wakes the reader
+        reader = std::jthread([this, end = ended.get_future()] {
+            std::chrono::microseconds patience(one_read.us);
+            while (end.wait_for(patience) == std::future_status::timeout && spool_next_changes())
+                patience = {};
+        });
+        return call();
+    }
+
+    // False: something is wrong, which the next step finds again and handles.
+    bool spool_next_changes() {
+        if (stopping != 0 || !tail_ || !member_ || tail_->is_full() || is_another_cluster())
+            return false;
+        auto answer = member_->client->changes(tail_->reached(), one_read);
+        auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+        if (changes == nullptr || !tail_->take(*member_->client, std::move(*changes))) return false;
+        return !tail_->is_due() || write_to_spool().has_value();
+    }
+
     Result<void> step() {
         if (!member_) {
             auto found = arguments_.endpoint.empty()
@@ -182,7 +206,7 @@ class Follower {
         if (!tail_) return {};
         if (tail_->is_due())
             if (auto written = write(); !written) return written;
-        if (can_ask() && !drill_.step(tail_->snapshot(), *store_))
+        if (can_ask() && !while_reading([&] { return drill_.step(tail_->snapshot(), *store_); }))
             return begin_again(tail_->snapshot().name + " cannot be restored");
         const bool can_prove = can_ask() && tail_->can_prove();
         return can_prove && clock::since_boot() >= next_proof_ ? prove() : Result<void>();
@@ -203,18 +227,25 @@ class Follower {
         if (is_another_cluster()) tail_.reset();
     }
 
+    Result<void> write_to_spool() {
+        const auto files = spool_.open();
+        return note_written(files ? tail_->write(**files) : tl::unexpected(files.error()));
+    }
+
     // To the spool. When that is full, reading waits for the store.
     Result<void> write() {
-        const auto files = spool_.open();
-        auto written = files ? tail_->write(**files) : tl::unexpected(files.error());
-        if (!written) {
-            if (sending_.valid()) note_sent();
-            if (!store_) return tl::unexpected(written.error());
-            written = tail_->write(*store_);
-            if (!written) return tl::unexpected(written.error());
-            metrics_.stored(*written);
-        }
-        waits_ |= *written > 0;
+        auto spooled = write_to_spool();
+        if (spooled) return {};
+        if (sending_.valid()) note_sent();
+        if (!store_) return spooled;
+        const auto size = tail_->write(*store_);
+        if (size) metrics_.stored(*size);
+        return note_written(size);
+    }
+
+    Result<void> note_written(const Result<std::uint64_t>& size) {
+        if (!size) return tl::unexpected(size.error());
+        waits_ |= *size > 0;
         spool_.note(tail_->position(stored_until_));
         return {};
     }
@@ -259,14 +290,20 @@ class Follower {
         metrics_.stored_until(stored_until_);
     }
 
-    // Returns when the store has all that was read.
+    // Returns when the store has all that was read before this call.
     Result<void> deliver() {
         if (tail_)
             if (auto written = write(); !written) return written;
-        if (sending_.valid()) note_sent();
+        await_sent();
         send();
-        if (sending_.valid()) note_sent();
+        await_sent();
         return sent_;
+    }
+
+    void await_sent() {
+        if (!sending_.valid()) return;
+        while_reading([&] { sending_.wait(); });
+        note_sent();
     }
 
     // Revisions alone prove nothing: a restored cluster may be at any.
@@ -288,8 +325,10 @@ class Follower {
 
     Result<void> prove() {
         std::error_code error;
-        const auto ready =
-            tail_->read_back(*store_, std::filesystem::temp_directory_path(error), reading_back);
+        const auto ready = while_reading([&] {
+            return tail_->read_back(*store_, std::filesystem::temp_directory_path(error),
+                                    reading_back);
+        });
         if (!ready && ready.error().kind == FailureKind::refused)
             return begin_again(text_of(ready.error()));
         if (!ready) {
@@ -297,8 +336,9 @@ class Follower {
             return tl::unexpected(ready.error());
         }
         if (!*ready) return {};
+        const Revision delivered = tail_->reached();
         if (auto sent = deliver(); !sent) return sent;
-        const auto whole = tail_->is_whole(*store_);
+        const auto whole = while_reading([&] { return tail_->is_whole(*store_, delivered); });
         if (!whole) return tl::unexpected(whole.error());
         if (!*whole) return begin_again("the store has lost a part of the backup");
         const Instant began = clock::since_boot();
@@ -316,7 +356,7 @@ class Follower {
     // snapshot of a large database takes long. False: nothing there can be used.
     Result<bool> go_on() {
         if (!arguments_.public_keys.empty()) return false;  // it could not be read back
-        auto listed = revisions::list_snapshots(*store_);
+        auto listed = while_reading([&] { return revisions::list_snapshots(*store_); });
         // Credentials that may only write are enough for a snapshot.
         if (!listed && listed.error().kind == FailureKind::refused) return false;
         if (!listed) return tl::unexpected(listed.error());
@@ -327,10 +367,11 @@ class Follower {
             return one.encrypted || one.origin.lineage != origin.lineage ||
                    one.origin.epoch != origin.epoch || one.origin.etcd_cluster != now.cluster_id;
         });
-        const auto newest = revisions::find_point(*store_, *listed, {}, {});
+        const auto newest =
+            while_reading([&] { return revisions::find_point(*store_, *listed, {}, {}); });
         if (!newest || !newest->note.empty() || clock::wall() >= snapshot_after(newest->snapshot))
             return false;
-        auto tail = revisions::TailWriter::go_on(*store_, *newest);
+        auto tail = while_reading([&] { return revisions::TailWriter::go_on(*store_, *newest); });
         if (!tail) {
             warn(text_of(tail.error()));
             return false;
@@ -375,9 +416,11 @@ class Follower {
     // The changes after the snapshot before it reach up to the new one.
     Result<void> begin_with_snapshot() {
         std::error_code error;
-        auto taken = revisions::take_snapshot(*member_->client, member_->origin, *store_,
-                                              std::filesystem::temp_directory_path(error),
-                                              arguments_.public_keys);
+        auto taken = while_reading([&] {
+            return revisions::take_snapshot(*member_->client, member_->origin, *store_,
+                                            std::filesystem::temp_directory_path(error),
+                                            arguments_.public_keys);
+        });
         if (!taken) {
             member_.reset();
             return tl::unexpected(taken.error());
@@ -393,7 +436,9 @@ class Follower {
         next_proof_ = clock::since_boot() + pace_.proofs;
         follow({std::move(*taken), arguments_.public_keys});
         // A drill may still read what would be deleted now; the next snapshot does that.
-        return tidy_after(tail_->snapshot(), *store_, drill_.runs() ? std::nullopt : keep_);
+        return while_reading([&] {
+            return tidy_after(tail_->snapshot(), *store_, drill_.runs() ? std::nullopt : keep_);
+        });
     }
 
     Result<void> read() {

@@ -164,17 +164,22 @@ TEST_F(S3Server, ARefusalNamesItsCauseAndTheNextStep) {
     EXPECT_EQ(refusal_of("s3://backups"), "none");
 }
 
+// With frequent proofs the store hangs in one of them; otherwise in an upload or the first listing.
+struct HungS3Server : S3Server, testing::WithParamInterface<const char*> {};
+INSTANTIATE_TEST_SUITE_P(ProvenEvery, HungS3Server, testing::Values("5m", "1s"),
+                         [](const auto& period) { return std::string(period.param); });
+
 // etcd forgets its changes, and the backup's program is killed.
-TEST_F(S3Server, LacksNoChangeOfABackupWhileWhichItHung) {
+TEST_P(HungS3Server, CostsTheBackupNoChange) {
     using etcd::test::must;
     using etcd::test::patience;
     etcd::test::Cluster cluster{{}};
     etcd::Client& client = cluster.at(0).client();
     const auto follow = [&] {
-        return test::Process(
-            {test::quorate_binary(), "snapshot", "follow", "s3://backups", "--endpoint",
-             cluster.at(0).endpoint().client_url, "--spool", dir / "spool"},
-            dir / "follow.log");
+        return test::Process({test::quorate_binary(), "snapshot", "follow", "s3://backups",
+                              "--endpoint", cluster.at(0).endpoint().client_url, "--spool",
+                              dir / "spool", "--prove-every", GetParam()},
+                             dir / "follow.log");
     };
     const auto await_read = [&](Revision revision) {
         const revisions::Spool spool(dir / "spool");

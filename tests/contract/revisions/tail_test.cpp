@@ -408,7 +408,7 @@ TEST_F(Tail, SetsADamagedFileOfItsSpoolAside) {
     EXPECT_TRUE(fs::exists(pieces / (damaged + ".damaged")));
     EXPECT_TRUE(fs::exists(pieces / "notes.txt"));
     EXPECT_EQ((*spool.open())->objects()->size(), 2U);
-    EXPECT_FALSE(*tail.is_whole(*store)) << "so a new snapshot follows";
+    EXPECT_FALSE(*tail.is_whole(*store, tail.reached())) << "so a new snapshot follows";
 }
 
 // An etcd without Quorate was restored: the newest snapshot has the lower revision.
