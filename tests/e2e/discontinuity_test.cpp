@@ -83,11 +83,12 @@ TEST_F(Discontinuity, VolumesThatAreMountedTooLateAreUsedAgain) {
 // The nonce is that of the last start, and the recorded mark is old. Only a running agent can show
 // that the volume is old.
 TEST_F(Discontinuity, AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory) {
-    form({.replicas = 3, .policy = "parallel", .set = {"high_water_period=10m"}});
+    form({.replicas = 3, .policy = "parallel", .set = {"high_water_period=10m", "peers_wait=20s"}});
     const std::string id = cluster().member_id(1);
     const fs::path copy = cluster().layout().root() / "older";
     copy_at_one_instant(1, copy);
-    const LogIndex copied = cluster().client(1)->status(seconds(10)).index;
+    // Not the index in etcd's status: the copy also has the entries that were not committed yet.
+    const LogIndex copied = disk::report_on({copy}).last.index;
     cluster().await("a memory of what came after",
                     [&] { return cluster().remembered(1) > copied; });
     EXPECT_LE(cluster().record().replicas.find(Ordinal{1})->high_water.index, copied)
