@@ -227,9 +227,10 @@ Played play_model(const Scenario& scenario, Version version, std::uint64_t seed,
     return play(scenario, model, version, on_progress);
 }
 
-Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wanted) {
+Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wanted,
+                     std::uint64_t seeds) {
     Yield yield;
-    while (yield.seeds < seeds_max && !yield.found) {
+    while (yield.seeds < seeds && !yield.found) {
         Played played = play_model(scenario, version, ++yield.seeds);
         if (played.is_void) continue;
         if (!played.fault.empty()) {

@@ -25,8 +25,11 @@ struct Yield {
 };
 // Real etcd loses some races once in fifty starts; the model has to find those as well.
 inline constexpr std::uint64_t seeds_max = 1'000;
+// On a busy machine it loses several in one play.
+inline constexpr std::uint64_t seeds_for_a_real_play = 100'000;
 using Wanted = std::function<bool(const Trace&)>;
-Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wanted);
+Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wanted,
+                     std::uint64_t seeds = seeds_max);
 
 // Compares the outcomes of the model with those of real etcd in the file. Empty: one of them is the
 // same, or the file exempts the model.

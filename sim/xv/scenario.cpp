@@ -17,9 +17,9 @@ constexpr std::array observing = {
     std::string_view{"add-voter"},   std::string_view{"promote"}, std::string_view{"remove"},
     std::string_view{"move-leader"}, std::string_view{"put"},     std::string_view{"put-again"},
     std::string_view{"get"},         std::string_view{"table"},   std::string_view{"state"},
-    std::string_view{"leader"},      std::string_view{"content"}, std::string_view{"alarms"},
-    std::string_view{"disarm"},      std::string_view{"compact"}, std::string_view{"defrag"},
-    std::string_view{"fill"},
+    std::string_view{"exits"},       std::string_view{"leader"},  std::string_view{"content"},
+    std::string_view{"alarms"},      std::string_view{"disarm"},  std::string_view{"compact"},
+    std::string_view{"defrag"},      std::string_view{"fill"},
 };
 constexpr std::array silent = {
     std::string_view{"set"},       std::string_view{"boot"},       std::string_view{"kill"},

@@ -33,6 +33,7 @@
 //     get VIA lin|ser N       the Nth key that was written: right, wrong, missing
 //     table VIA               the member list as VIA knows it
 //     state X...              down, paused, starting, up, learner, serves, or dead and why
+//     exits X...              only those that are dead, and why; or none
 //     leader VIA
 //     content X...            revisions; members with the same hash at the lowest are joined by `=`
 //     alarms VIA [kinds]      the members that each alarm names; or only the kinds

@@ -135,6 +135,7 @@ class Stage {
             verb == "move-leader")
             return member_call(words);
         if (verb == "table") return table(member(words, 1));
+        if (verb == "exits") return exits(members(words, 1));
         if (verb == "state") return states(members(words, 1));
         if (verb == "leader") return leader(member(words, 1));
         if (verb == "content") return content(members(words, 1));
@@ -418,6 +419,14 @@ class Stage {
             text += (text.empty() ? "" : ", ") +
                     (targets.size() == 1 ? state(o) : letter(o) + " " + state(o));
         return text;
+    }
+
+    std::string exits(const Ordinals& targets) {
+        std::string text;
+        for (const std::uint8_t o : targets)
+            if (const std::string now = state(o); now.starts_with("dead"))
+                text += (text.empty() ? "" : ", ") + letter(o) + " " + now;
+        return text.empty() ? "none" : text;
     }
 
     std::string leader(std::uint8_t via) {

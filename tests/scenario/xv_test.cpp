@@ -112,8 +112,8 @@ TEST(XvModelItself, EitherOfTwoProcessesWithOneIdMayPanicOnEachRelease) {
             return outcomes_until(scenario, version, [&](const Trace& one) { return one == whole; })
                 .found;
         };
-        EXPECT_TRUE(ends_as("a serves, b serves, c dead log-lost")) << to_text(version);
-        EXPECT_TRUE(ends_as("a serves, b dead log-lost, c serves")) << to_text(version);
+        EXPECT_TRUE(ends_as("c dead log-lost")) << to_text(version);
+        EXPECT_TRUE(ends_as("b dead log-lost")) << to_text(version);
     }
 }
 

@@ -114,7 +114,8 @@ class Job {
         }
         if (!result_.real_only.empty()) return;
         const Yield yield = sim::xv::outcomes_until(
-            scenario_, release_.version, [&](const Trace& trace) { return trace == played.trace; });
+            scenario_, release_.version, [&](const Trace& trace) { return trace == played.trace; },
+            sim::xv::seeds_for_a_real_play);
         result_.yield = yield.traces.size();
         result_.seeds = yield.seeds;
         if (!yield.fault.empty()) return void(failed("model: " + yield.fault));
