@@ -435,6 +435,17 @@ Answer<Revision> Client::repeat(const std::vector<Change>& changes, Span deadlin
         [](const auto& response) { return Revision{response.header().revision()}; });
 }
 
+Answer<bool> Client::holds(const Change& change, Span deadline) {
+    pb::RangeRequest request;
+    request.set_key(change.key);
+    request.set_revision(change.revision.value);
+    return then<bool>(call(*wire_->link, methods::range, request, deadline_after(deadline)),
+                      [&](const auto& response) {
+                          if (response.kvs().empty()) return change.deletes;
+                          return response.kvs(0).SerializeAsString() == change.record;
+                      });
+}
+
 Answer<Span> Client::lease_granted(std::int64_t lease, Span deadline) {
     pb::LeaseTimeToLiveRequest request;
     request.set_id(lease);

@@ -111,6 +111,8 @@ class Client {
     // Makes the changes of one revision once more, in one transaction. Their leases must exist.
     // Returns the revision that this made.
     Answer<Revision> repeat(const std::vector<Change>& changes, Span deadline);
+    // Whether the key was at that revision exactly as this change left it.
+    Answer<bool> holds(const Change& change, Span deadline);
 
     // The time to live that the lease was granted with; zero: it has ended.
     Answer<Span> lease_granted(std::int64_t lease, Span deadline);

@@ -43,6 +43,11 @@ Result<Revision> current_revision(etcd::Client& target) {
     return unavailable("does not serve", new_etcd);
 }
 
+bool is_read_back(etcd::Client& target, const etcd::Change& change) {
+    const auto answer = target.holds(change, call_deadline);
+    return std::holds_alternative<bool>(answer) && std::get<bool>(answer);
+}
+
 }  // namespace
 
 Result<Repeater> Repeater::begin(const std::filesystem::path& base, Revision newest) {
@@ -134,8 +139,10 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
         revision.assign(change, end);
         if (const auto written = write(target, revision); !written || !*written) return written;
         reached_ = change->revision;
-        for (; change != end; ++change)
+        for (; change != end; ++change) {
             see(revisions::key_of(*change), change->record);
+            is_verified_ = is_verified_ && is_read_back(target, *change);
+        }
         if (clock::since_boot() >= leases_checked_ + seconds(1)) renew_leases(target);
     }
     return true;
@@ -153,6 +160,17 @@ void Repeater::renew_leases(etcd::Client& target) {
 }
 
 Result<void> Repeater::compare(etcd::Client& target) {
+    if (is_verified_) {
+        const auto now = current_revision(target);
+        if (!now) return tl::unexpected(now.error());
+        if (*now == reached_) return {};
+    }
+    auto equal = compare_hashes(target);
+    is_verified_ = equal.has_value();
+    return equal;
+}
+
+Result<void> Repeater::compare_hashes(etcd::Client& target) {
     // Writes may be stopped, so both sides hash at the same time.
     const Revision assumed = compacted_;
     const auto own =

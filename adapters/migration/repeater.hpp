@@ -36,6 +36,9 @@ class Repeater {
     void renew_leases(etcd::Client& target);
 
     // Compares what was read from the source with the content of the new etcd, by its own hash.
+    // That reads the whole store, which takes too long while writes are stopped. So after one equal
+    // hash `repeat` reads each change back, and while all of them match only the revision is left
+    // to compare.
     Result<void> compare(etcd::Client& target);
 
   private:
@@ -48,8 +51,10 @@ class Repeater {
     void see(const revisions::RecordKey& key, std::string_view record);
     Result<void> grant(etcd::Client& target, std::int64_t lease, Span time);
     Result<bool> write(etcd::Client& target, const std::vector<etcd::Change>& revision);
+    Result<void> compare_hashes(etcd::Client& target);
 
     Revision reached_;
+    bool is_verified_ = false;  // all up to `reached_` was hashed or read back, and is equal
     Revision compacted_{-1};    // as the new etcd last reported it; -1: never compacted
     bool is_in_doubt_ = false;  // the write of the next revision failed, but may have been made
     Instant leases_checked_;    // since boot; a pass may take longer than a lease lives

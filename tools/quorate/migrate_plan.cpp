@@ -117,14 +117,15 @@ Result<Capacity> check_capacity(const local::Layout& layout, const Trial& trial)
     return capacity;
 }
 
-// The last round of changes, then the comparison, which reads the whole database.
-Span expected_stop(const Trial& trial) { return milliseconds(300) + trial.reading; }
+// The last round of changes, whatever the size of the database.
+constexpr Span expected_stop = milliseconds(300);
 
-// The data is written and read once for the copy, and once more for each replica.
+// The data is written and read once for the copy, and once more for each replica. The comparison
+// reads it again.
 Span expected_duration(const Trial& trial, const Capacity& capacity) {
     constexpr Span replica_start = seconds(2);
     const Span pass = trial.copying + trial.reading;
-    return pass + (pass + replica_start) * capacity.replicas + expected_stop(trial);
+    return pass + (pass + replica_start) * capacity.replicas + trial.reading + expected_stop;
 }
 
 // Rounded up to a tenth.
@@ -153,8 +154,8 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +
                      " free"},
         {"duration", "about " + render_seconds(expected_duration(trial, capacity))},
-        {"writes stop", "for about " + render_seconds(expected_stop(trial)) +
-                            ", plus the restart of the API server"},
+        {"writes stop",
+         "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
     });
     for (const std::string& key : survey.too_large)
         std::cout << "above etcd's request limit, so it can be read but not changed: " << key
@@ -181,7 +182,7 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"disk_needed_bytes", capacity.disk_needed},
             {"disk_free_bytes", capacity.disk_free},
             {"copy_us", trial.copying.us},
-            {"expected_stop_us", expected_stop(trial).us},
+            {"expected_stop_us", expected_stop.us},
             {"expected_duration_us", expected_duration(trial, capacity).us},
             {"token", token}};
 }

@@ -104,6 +104,47 @@ TEST_F(Follower, OtherContentAndMissingRevisionsAreNoticed) {
     }
 }
 
+// Changes after an equal hash are read back instead of hashed.
+struct ComparedFollower : Follower {
+    void SetUp() override {
+        Follower::SetUp();
+        begin();
+        must(repeater->compare(etcd.client()));
+    }
+};
+
+TEST_F(ComparedFollower, AChangeThatEtcdStoresDifferentlyIsNoticed) {
+    must(
+        kine->run("INSERT INTO kine (name, created, deleted, create_revision, prev_revision, "
+                  "lease) VALUES ('/a', 0, 0, 2, 1, 0)"));  // /a was created at revision 1
+    must(kine->run(insert("/c")));
+    must(follow());
+    const auto equal = repeater->compare(etcd.client());
+    ASSERT_FALSE(equal);
+    EXPECT_NE(equal.error().what.find("at revision 4"), std::string::npos) << equal.error().what;
+}
+
+TEST_F(ComparedFollower, AnotherClientsWriteIsNoticed) {
+    etcd::test::must(etcd.client().put("/other", "x", etcd::test::patience));
+    EXPECT_FALSE(repeater->compare(etcd.client()));
+}
+
+TEST_F(ComparedFollower, PutsLeasesAndDeletionsReadBackAsTheSourceHasThem) {
+    must(kine->run(insert("/c")));
+    must(kine->run(insert("/leased", 3600)));
+    must(
+        kine->run("INSERT INTO kine (name, created, deleted, create_revision, prev_revision, "
+                  "lease) VALUES ('/c', 0, 1, 3, 3, 0)"));
+    const News news = must(source->news(Span{}));
+    ASSERT_EQ(news.changes.size(), 3U);
+    must(repeater->repeat(etcd.client(), news));
+    for (etcd::Change change : news.changes) {
+        EXPECT_TRUE(etcd::test::must(etcd.client().holds(change, etcd::test::patience)));
+        --change.revision.value;
+        EXPECT_FALSE(etcd::test::must(etcd.client().holds(change, etcd::test::patience)));
+    }
+}
+
 // A copy holds it, since no client has to send it then.
 TEST_F(Follower, AValueThatIsTooLargeForARequestNeedsACopy) {
     begin();
