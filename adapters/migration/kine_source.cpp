@@ -60,9 +60,11 @@ class KineSource final : public Source {
 
     Result<Revision> close() override {
         return persist<Revision>(longest_restart, [&]() -> Result<Revision> {
-            if (auto done = run_all(database_->dialect().close); !done)
+            if (auto done = change_triggers(database_->dialect().close); !done)
                 return tl::unexpected(done.error());
-            return newest();
+            const auto last = newest();
+            if (last) closed_at_ = *last;
+            return last;
         });
     }
     Result<Revision> closed_at() override {
@@ -73,7 +75,13 @@ class KineSource final : public Source {
         return persist<Revision>(longest_restart, [&] { return newest(); });
     }
     Result<void> reopen() override {
-        return persist<void>(longest_restart, [&] { return run_all(database_->dialect().reopen); });
+        closed_at_.reset();
+        const auto closed = is_closed();
+        if (!closed) return tl::unexpected(closed.error());
+        return persist<void>(longest_restart, [&] {
+            const auto& statements = database_->dialect().reopen;
+            return *closed ? change_triggers(statements) : run_all(statements);
+        });
     }
     Result<bool> is_closed() override {
         return persist<bool>(longest_restart, [&]() -> Result<bool> {
@@ -117,10 +125,17 @@ class KineSource final : public Source {
         return {};
     }
 
+    Result<void> change_triggers(const std::vector<std::string>& statements) {
+        auto locked = database_->lock_for_triggers();
+        return locked ? run_all(statements) : locked;
+    }
+
+    // Once it is closed only rows count: after a crash PostgreSQL skips ids without any write.
     Result<Revision> newest() {
-        const auto id = database_->number(database_->dialect().newest_id);
+        const auto id = database_->number(closed_at_ ? "SELECT max(id) FROM kine"
+                                                     : database_->dialect().newest_id);
         if (!id) return tl::unexpected(id.error());
-        return Revision{*id};
+        return std::max(Revision{*id}, closed_at_.value_or(Revision{}));
     }
 
     // Runs `read` in a transaction that sees every row up to `newest` that there will ever be.
@@ -187,6 +202,7 @@ class KineSource final : public Source {
     bool is_new_ = true;  // the connection; the database may have been restored from a replica
     revisions::KineLog log_;
     Revision reached_;
+    std::optional<Revision> closed_at_;
     std::int64_t fillers_ = 0;
     std::int64_t first_filler_ = 0;
 };

@@ -23,6 +23,7 @@ class Row {
 };
 using See = std::function<void(const Row&)>;
 
+// For one thread at a time.
 class Connection {
   public:
     virtual ~Connection() = default;
@@ -32,6 +33,9 @@ class Connection {
     virtual const Dialect& dialect() const = 0;
     // The other processes or sessions that have the database open and that this user may see.
     virtual Result<std::vector<std::string>> clients() = 0;
+    // Comes before the dialect's `close` and `reopen`, which release the lock. It may cancel reads
+    // of kine. Does nothing in a database where these statements need not wait for readers.
+    virtual Result<void> lock_for_triggers() { return {}; }
 
     Result<void> run(const std::string& statement) {
         return run(statement, [](const Row&) {});

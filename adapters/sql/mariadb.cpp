@@ -31,6 +31,8 @@ const Dialect& mariadb_dialect() {
                                 "'" +
                                 closed_message + "'");
         }
+        one.close.emplace_back("UNLOCK TABLES");
+        one.reopen.emplace_back("UNLOCK TABLES");
         one.is_closed =
             "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = database() "
             "AND trigger_name LIKE 'quorate_closed_to_%'";
@@ -164,8 +166,36 @@ class MariaDb final : public Connection {
             GROUP BY account ORDER BY account)");
     }
 
+    // The lock waits for every running read, and all clients queue behind it. A list of 300,000
+    // keys reads for ten seconds; an API server repeats one that was cancelled.
+    Result<void> lock_for_triggers() override {
+        constexpr int tries_max = 30;
+        if (auto set = run("SET SESSION lock_wait_timeout = 1"); !set) return set;
+        for (int tries = 1;; ++tries) {
+            if (auto cancelled = cancel_reads_of_kine(); !cancelled) return cancelled;
+            auto locked = run("LOCK TABLES kine WRITE");
+            if (locked) return run("SET SESSION lock_wait_timeout = 10");
+            if (mysql_errno(connection_.get()) != lock_timeout || tries == tries_max) return locked;
+        }
+    }
+
   private:
-    static constexpr unsigned no_trigger = 1419;  // ER_BINLOG_CREATE_ROUTINE_NEED_SUPER
+    static constexpr unsigned lock_timeout = 1205;  // ER_LOCK_WAIT_TIMEOUT
+    static constexpr unsigned no_trigger = 1419;    // ER_BINLOG_CREATE_ROUTINE_NEED_SUPER
+
+    // Its lists and counts ask for the newest row of each name. Other readers, such as a dump, are
+    // left alone.
+    Result<void> cancel_reads_of_kine() {
+        const auto sessions = texts(R"(
+            SELECT id FROM information_schema.processlist
+            WHERE db = database() AND id <> connection_id()
+                AND info LIKE '%MAX(%FROM kine%GROUP BY%name%')");
+        if (!sessions) return tl::unexpected(sessions.error());
+        // It fails for a session that has ended, or is another user's. Then the lock waits.
+        for (const std::string& session : *sessions)
+            static_cast<void>(run("KILL QUERY " + session));
+        return {};
+    }
 
     struct Close {
         void operator()(MYSQL* connection) const { mysql_close(connection); }
@@ -180,8 +210,9 @@ class MariaDb final : public Connection {
                 "its binary log forbids triggers, which must refuse writes at the end; as an "
                 "administrator run: SET GLOBAL log_bin_trust_function_creators = 1",
                 address_);
-        if (code == 1205)  // ER_LOCK_WAIT_TIMEOUT
-            return refused("a transaction uses table kine and does not end", address_);
+        if (code == lock_timeout)
+            return refused("a transaction keeps table kine locked; find it with SHOW PROCESSLIST",
+                           address_);
         // Codes from 2000 on are of this side. The others: it shuts down, or ended the connection.
         const bool lost = code >= 2000 && code < 3000;
         return lost || code == 1053 || code == 1927 ? unavailable(what, address_)

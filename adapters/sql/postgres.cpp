@@ -43,9 +43,11 @@ const Dialect& postgres_dialect() {
             "(SELECT max(id) FROM kine), 0)";
         one.await_writers = {await_inserts};
         one.begin = "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY";
-        // For a statement and not for each row: a refused insert then takes no id.
+        // For a statement and not for each row: a refused insert then takes no id. The first lock
+        // waits for a VACUUM without holding off writers, which that of CREATE TRIGGER would.
         one.close = {std::string(R"(DO $$ BEGIN
             PERFORM set_config('lock_timeout', '10s', true);
+            LOCK TABLE kine IN SHARE UPDATE EXCLUSIVE MODE;
             CREATE OR REPLACE FUNCTION quorate_closed() RETURNS trigger LANGUAGE plpgsql AS
                 $f$ BEGIN RAISE EXCEPTION ')") +
                      closed_message + R"('; END $f$;

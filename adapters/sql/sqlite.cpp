@@ -76,9 +76,10 @@ class Sqlite final : public Connection {
         sqlite3* opened = nullptr;
         const int mode = access == Access::read ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
         const std::string fixed = "file:" + escaped(file_) + "?immutable=1";
-        const int code = is_fixed ? sqlite3_open_v2(fixed.c_str(), &opened,
-                                                    SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, nullptr)
-                                  : sqlite3_open_v2(file_.c_str(), &opened, mode, nullptr);
+        const int code =
+            is_fixed ? sqlite3_open_v2(fixed.c_str(), &opened,
+                                       SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, nullptr)
+                     : sqlite3_open_v2(file_.c_str(), &opened, mode | SQLITE_OPEN_NOMUTEX, nullptr);
         database_.reset(opened);
         if (code != SQLITE_OK) return failure();
         sqlite3_busy_timeout(opened, busy_ms);

@@ -184,6 +184,41 @@ TEST_P(Servers, ClosedTheTableTakesNoChanges) {
     must(client->run(insert("b")));
 }
 
+TEST_P(Servers, ClosingDoesNotWaitForALongListOfKine) {
+    make_table();
+    const auto client = connect();
+    must(client->run(insert("a")));
+    const bool is_postgres = GetParam() == DatabaseKind::postgres;
+    const std::string list = std::string("SELECT ") + (is_postgres ? "pg_sleep" : "sleep") +
+                             "(600), MAX(id) FROM kine GROUP BY name";
+    const auto listing = std::async(std::launch::async, [&] { return connect()->run(list); });
+    EXPECT_TRUE(test::eventually([&] {
+        return must(client->number(
+                   is_postgres
+                       ? "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+                       : "SELECT count(*) FROM information_schema.processlist WHERE state = 'User "
+                         "sleep'")) == 1;
+    }));
+    const auto closed = source()->close();
+    EXPECT_TRUE(closed) << closed.error().what;
+    server->stop();  // ends the list
+    server->start();
+}
+
+// As after a crash of PostgreSQL.
+TEST_P(Servers, IdsThatAreSkippedWhileClosedAreNoWrites) {
+    make_table();
+    must(connect()->run(insert("a")));
+    const auto closed = source();
+    must(closed->copy(dir / "copy"));
+    must(closed->close());
+    must(connect()->run(GetParam() == DatabaseKind::postgres
+                            ? "SELECT setval(pg_get_serial_sequence('kine', 'id'), 33)"
+                            : "ALTER TABLE kine AUTO_INCREMENT = 34"));
+    EXPECT_TRUE(must(closed->news(Span{})).changes.empty());
+    EXPECT_EQ(must(closed->closed_at()), Revision{1});
+}
+
 TEST_P(Servers, NamesAreComparedByTheirBytes) {
     make_table();
     const auto client = connect();
