@@ -1,7 +1,9 @@
 #include "adapters/revisions/kine.hpp"
 
 #include <algorithm>
+#include <future>
 #include <string>
+#include <vector>
 
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
@@ -25,19 +27,58 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
         "it is damaged, or state.db-wal beside it was copied at a different time: " + found, file);
 }
 
+// Writes one batch of changes on another thread while the next one is read.
+class BatchWriter {
+  public:
+    explicit BatchWriter(SnapshotWriter& writer) : writer_(writer) {}
+
+    void add(KineLog::Change change) {
+        size_ += change.change.record.size();
+        next_.push_back(std::move(change));
+        if (size_ >= batch_size) write_next();
+    }
+    void finish() {
+        write_next();
+        writing_.get();
+    }
+
+  private:
+    static constexpr std::size_t batch_size = 1 << 20;  // bytes
+
+    void write_next() {
+        if (writing_.valid()) writing_.get();
+        current_.swap(next_);
+        writing_ = std::async(std::launch::async, [this] {
+            for (const auto& [change, lease_time] : current_) {
+                writer_.grant(change.lease, lease_time);
+                writer_.add(RecordKey({change.revision.value, 0}, change.deletes).bytes(),
+                            change.record);
+            }
+        });
+        next_.clear();
+        size_ = 0;
+    }
+
+    SnapshotWriter& writer_;
+    std::vector<KineLog::Change> current_;
+    std::vector<KineLog::Change> next_;
+    std::size_t size_ = 0;  // of the records in `next_`
+    std::future<void> writing_;
+};
+
 Result<KineLog> add_rows(sql::Connection& database, Revision newest, SnapshotWriter& writer) {
     const auto compacted = compacted_by_kine(database);
     if (!compacted) return tl::unexpected(compacted.error());
     KineLog log;
     Revision written;
+    BatchWriter batches(writer);
     auto read = database.run(kine_rows(Revision{}, newest), [&](const sql::Row& row) {
-        const auto taken = log.take(row);
+        auto taken = log.take(row);
         if (!taken) return;
-        const etcd::Change& change = taken->change;
-        writer.grant(change.lease, taken->lease_time);
-        writer.add(RecordKey({change.revision.value, 0}, change.deletes).bytes(), change.record);
-        written = change.revision;
+        written = taken->change.revision;
+        batches.add(std::move(*taken));
     });
+    batches.finish();
     if (!read) return tl::unexpected(read.error());
     if (newest > written)
         writer.add(RecordKey({newest.value, 0}, true).bytes(), record_of({.key = high_water}));

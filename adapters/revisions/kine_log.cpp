@@ -65,6 +65,12 @@ Result<Revision> compacted_by_kine(sql::Connection& database) {
     return compacted;
 }
 
+std::int64_t& KineLog::version_of(std::string_view key) {
+    if (const auto known = versions_.find(key); known != versions_.end()) return known->second;
+    auto* name = static_cast<char*>(names_->allocate(key.size(), 1));
+    return versions_[std::string_view(name, key.copy(name, key.size()))];
+}
+
 std::optional<KineLog::Change> KineLog::take(const sql::Row& of_table) {
     KineRow row = read_row(of_table);
     newest_ = Revision{row.id};
@@ -78,11 +84,11 @@ std::optional<KineLog::Change> KineLog::take(const sql::Row& of_table) {
     change.change.deletes = row.deleted;
     if (row.deleted) {
         // etcd has no deletion of a key that it does not know.
-        if (versions_.erase(change.change.key) == 0) return std::nullopt;
+        if (versions_.erase(row.name) == 0) return std::nullopt;
         change.change.record = record_of({.key = row.name});
         return change;
     }
-    std::int64_t& known = versions_[change.change.key];
+    std::int64_t& known = version_of(row.name);
     known = row.created ? 1 : std::max<std::int64_t>(known + 1, 2);
     if (row.lease > 0) {
         change.change.lease = std::int64_t{0x4000'0000'0000'0000} | row.id;

@@ -1,11 +1,13 @@
 // kine's table as the log that etcd would have written: the id of a row is a revision.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
+#include <memory>
+#include <memory_resource>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
 #include "adapters/etcd/client.hpp"
 #include "adapters/sql/connection.hpp"
@@ -40,9 +42,14 @@ class KineLog {
     Result<bool> continues(sql::Connection& database, Revision last) const;
 
   private:
+    std::int64_t& version_of(std::string_view key);  // 0 for a new key
+
     Revision newest_;
-    std::size_t newest_row_ = 0;                              // a hash of it
-    std::unordered_map<std::string, std::int64_t> versions_;  // of each key that exists
+    std::size_t newest_row_ = 0;  // a hash of it
+    // Of each key that exists. An allocation for each key would take a fifth of the copy's time.
+    boost::unordered_flat_map<std::string_view, std::int64_t> versions_;
+    std::unique_ptr<std::pmr::memory_resource> names_ =
+        std::make_unique<std::pmr::monotonic_buffer_resource>();
 };
 
 }  // namespace quorate::revisions

@@ -163,11 +163,10 @@ class RealMigration final : MigrationPorts {
 
     TaskEnded copy() {
         std::atomic<bool> is_copied = false;
-        std::atomic<bool> is_over = false;
+        std::promise<void> over;
         // The first replica serves, and lets leases end, long before all of them do.
-        std::thread renewing([&] {
-            while (!is_over) {
-                std::this_thread::sleep_for(look_period);  // a lease that runs out sends no event
+        std::thread renewing([&, end = over.get_future()] {
+            while (end.wait_for(look_period) == std::future_status::timeout) {
                 if (!is_copied) continue;
                 const auto member = leading_member(layout_, cluster_status(layout_));
                 if (member) repeater_->renew_leases(*member->client);
@@ -182,7 +181,7 @@ class RealMigration final : MigrationPorts {
             is_copied = true;
             return {};
         });
-        is_over = true;
+        over.set_value();
         renewing.join();
         if (filled.outcome != TaskOutcome::done) return filled;
         const auto leader = leading_member(layout_, cluster_status(layout_));
