@@ -1,5 +1,6 @@
 #include "core/lifecycles/cluster.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -82,6 +83,19 @@ std::optional<Ordinal> replica_beyond(const Facts& facts, const Survivor& best) 
     return std::nullopt;
 }
 
+// The only voter is a quorum by itself. While its etcd starts slowly or is killed again and again,
+// a rebuild repairs nothing, and ends all watches.
+bool sole_voter_is_starting(const State& state) {
+    const Facts& facts = state.facts;
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    const MemberList* list = newest_list(facts);
+    const auto votes = [](const ListedMember& member) { return !member.learner; };
+    return is_sole_member(facts) && state.replica.phase != ReplicaPhase::parked &&
+           (own == nullptr || !own->status.answers) &&
+           std::ranges::count_if(facts.disk->members, votes) <= 1 &&
+           (list == nullptr || voters_of(*list).size() == 1);
+}
+
 // The rebuild that a person approved, or one that loses no acknowledged write and so needs no
 // approval.
 std::optional<Rebuild> approved_rebuild(const State& state) {
@@ -93,7 +107,7 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
     const bool by_token = facts.approved_token && *facts.approved_token == plan->token;
     const bool free = rebuild_is_free(*plan, *facts.desired) && !is_copy(facts) &&
                       best.ordinal == facts.settings.self && facts.disk &&
-                      facts.disk->last >= best.position;
+                      facts.disk->last >= best.position && !sole_voter_is_starting(state);
     if ((!by_token && !free) || replica_beyond(facts, best)) return std::nullopt;
     return Rebuild{best.ordinal, best.position, plan->bump, plan->token};
 }
