@@ -4,6 +4,7 @@
 
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 #include "tools/quorate/target.hpp"
 
@@ -56,7 +57,7 @@ Exit plan(const RecoverArguments& arguments) {
         // An agent that is cut off makes a plan although the other members serve.
         if (status)
             for (const Json& member : (*status)["members"])
-                if (member["ready"] == true)
+                if (serves_clients(member))
                     return fail(Exit::refused, text_in(member, "name") +
                                                    " serves, so quorum is not lost; see " +
                                                    target->command("status"));

@@ -17,13 +17,12 @@ namespace fs = std::filesystem;
 
 struct Health : Lifecycle {
     static Cluster::Options replicas(int count, const Cluster::Words& wrapper = {}) {
-        return {
-            .replicas = count,
-            .set = {"unresponsive_after=10m", "quorum_lost_after=10m", "learner_stuck_after=10m"},
-            .run_by = [wrapper](Cluster::Words up) {
-                up.insert(up.begin(), wrapper.begin(), wrapper.end());
-                return up;
-            }};
+        return {.replicas = count,
+                .set = {"unresponsive_after=10m", "learner_stuck_after=10m"},
+                .run_by = [wrapper](Cluster::Words up) {
+                    up.insert(up.begin(), wrapper.begin(), wrapper.end());
+                    return up;
+                }};
     }
     // Null: the replica has no problem with these words.
     nlohmann::json problem(int replica, const std::string& words) {
@@ -53,6 +52,8 @@ struct Health : Lifecycle {
             line += (line.empty() ? "" : " ") + word.get<std::string>();
         ASSERT_NE(line, "") << found;
         if (line.starts_with("quorate ")) line += " --dir " + cluster().layout().root().string();
+        const std::string printed = cluster().command({"status"}).out;
+        EXPECT_NE(printed.find(": " + line + "\n"), std::string::npos) << line << "\n" << printed;
         const Ran ran = type("cd " + scratch.path().string() + "; " + before + line);
         ASSERT_EQ(ran.status, 0) << line << ": " << ran.err;
     }
@@ -149,6 +150,43 @@ TEST_F(Health, AuthenticationGetsTheUserOfTheAgents) {
     cluster().await("no problem", [&] { return problem(0, "").is_null(); });
     cluster().scale(2);
     cluster().await_steady(2);
+}
+
+// From 3.6 on etcd then denies the agent even its status.
+TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
+    Cluster cluster({.replicas = 2, .set = {}, .run_by = [](Cluster::Words up) {
+                         up.emplace_back("--no-tls");
+                         return up;
+                     }});
+    const Ran enabled = type(". " + cluster.layout().client_env().string() +
+                             "; etcdctl user add root:pw && etcdctl user grant-role root root && "
+                             "etcdctl auth enable");
+    ASSERT_EQ(enabled.status, 0) << enabled.err;
+    cluster.await("agents that are ready, or have given up", [&] {
+        return cluster.member(0)["denies_agent"] == true &&
+               cluster.member(1)["denies_agent"] == true &&
+               (cluster.member(0)["ready"] == true ||
+                cluster.command({"explain"}).out.find("C19") != std::string::npos);
+    });
+    EXPECT_EQ(cluster.status()["quorum_lost"], false);
+    EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--token"), std::string::npos);
+    const std::string status = cluster.command({"status"}).out;
+    const Ran typed =
+        type("export ETCDCTL_PASSWORD=pw; " + status.substr(status.rfind(": . ") + 2));
+    EXPECT_EQ(typed.status, 0) << status << typed.err;
+    cluster.await_steady(2);
+}
+
+TEST_F(Health, TheOnlyMemberIsNotRebuiltWhileItsEtcdIsSilent) {
+    form(replicas(1));
+    const pid_t etcd = cluster().etcd_pid(0);
+    ::kill(etcd, SIGSTOP);
+    cluster().await("a decision about a rebuild", [&] {
+        return !cluster().status()["parked"].is_null() || cluster().record().epoch != Epoch{1};
+    });
+    ::kill(etcd, SIGCONT);
+    cluster().await_steady(1);
+    EXPECT_EQ(cluster().record().epoch, Epoch{1});
 }
 
 struct HealthOfUpgrades : Health {
