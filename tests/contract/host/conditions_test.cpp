@@ -68,7 +68,7 @@ TEST(Conditions, ALearnerIsNoMemberYet) {
     seen.extras.latest[1].serves = false;
     seen.extras.latest[1].learner = true;
     EXPECT_EQ(seen["Member"],
-              member(Status::no, "Learner", "a learner that catches up with the leader"));
+              member(Status::no, "Learner", "a learner that is catching up with the leader"));
 }
 
 // The same as in /readyz.
@@ -85,8 +85,9 @@ TEST(Conditions, OneThatIsParkedSaysWhyAndTheNextStep) {
     seen.state.replica.phase = ReplicaPhase::parked;
     seen.state.replica.reason = "a foreign volume";
     seen.state.replica.next_step = "give it its own";
-    EXPECT_EQ(seen["Member"],
-              member(Status::no, "Parked", "a foreign volume; next step: give it its own"));
+    EXPECT_EQ(seen["Member"], member(Status::no, "Parked",
+                                     "replica 1: a foreign volume; Quorate: waits for a person; "
+                                     "next step: give it its own"));
 }
 
 TEST(Conditions, OneWhoseVolumeAnswersNoReadsSaysSo) {
