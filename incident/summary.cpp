@@ -157,7 +157,7 @@ std::string end_sentence(const Incident& incident) {
 
 std::array<std::string, 5> summary_of(const Incident& incident) {
     if (incident.events == 0)
-        return {"There are no journal events of " + incident.name + ".", "Faults are unknown.",
+        return {"There are no journal events for " + incident.name + ".", "Faults are unknown.",
                 "The state of the quorum is unknown.", "What Quorate did is unknown.",
                 "The state of the replicas is unknown."};
     return {scope_sentence(incident), faults_sentence(incident), quorum_sentence(incident),

@@ -113,7 +113,7 @@ TEST_F(Summary, TheTimeAfterACrashIsUnknown) {
     begin(1);
     probe(0, 10, "sss");
     start(0, 15);
-    EXPECT_SAYS("restarted without a clean stop");
+    EXPECT_SAYS("restarted after an unclean shutdown");
     EXPECT_SAYS("quorum is unknown for 5.0 s from 00:00:10.");
 }
 

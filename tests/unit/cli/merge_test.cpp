@@ -105,9 +105,9 @@ TEST(Merge, AReplicaThatOnePeerCannotLookUpDoesNotResolve) {
 
 TEST(Merge, AReplicaWithAnEtcdThatDoesNotStayUpIsNamedWithTheReason) {
     std::vector<Json> answers{answer(0, 3), answer(1, 3), answer(2, 3)};
-    answers[1]["self"]["etcd_exit"] = "etcd ended with status 1: discovery failed";
+    answers[1]["self"]["etcd_exit"] = "etcd exited with status 1: discovery failed";
     const std::string text = render_status(merge({}, answers), Colour::none);
-    EXPECT_NE(text.find("quorate-1: etcd ended with status 1: discovery failed\n"),
+    EXPECT_NE(text.find("quorate-1: etcd exited with status 1: discovery failed\n"),
               std::string::npos)
         << text;
 }

@@ -117,7 +117,7 @@ TEST(Status, AnEtcdThatDoesNotStayUpSaysHowItEnded) {
     EXPECT_TRUE(status_from(state, {})["self"]["etcd_exit"].is_null()) << "it was asked to stop";
     state.process.failures = 1;
     EXPECT_EQ(status_from(state, {})["self"]["etcd_exit"],
-              "etcd ended with status 1: discovery failed");
+              "etcd exited with status 1: discovery failed");
 }
 
 TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
