@@ -181,7 +181,7 @@ std::vector<Problem> Health::problems(const State& state) const {
         Problem& loop = all.emplace_back(*last_exit_);
         loop.what += " (" + std::to_string(crashes_.crashes()) + " crashes in " +
                      in_whole_seconds(crashes_.lasted()) + ")";
-        loop.doing += "; the replica is ready after " + in_whole_seconds(crashes_.proof()) +
+        loop.doing += "; the replica becomes ready after " + in_whole_seconds(crashes_.proof()) +
                       " without a crash";
         loop.since = first_crash_;
         loop.unready = "CrashLoop";

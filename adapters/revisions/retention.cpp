@@ -82,7 +82,7 @@ Result<void> set(Retention& keep, std::string_view name, std::string_view value)
 
 Result<Retention> parse_retention(std::string_view text) {
     Retention keep;
-    if (text.empty()) return refused("names no rule, such as last=3", "retention");
+    if (text.empty()) return refused("needs at least one rule, such as last=3", "retention");
     while (!text.empty()) {
         const std::string_view one = text.substr(0, text.find(','));
         text.remove_prefix(std::min(one.size() + 1, text.size()));

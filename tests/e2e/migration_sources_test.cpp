@@ -102,7 +102,7 @@ TEST_F(MigrationSources, ThePlanRefusesADiskThatIsTooSmall) {
     make_table();
     plan(cluster);
     execute("UPDATE kine SET value = zeroblob(60000000)");
-    expect_refusal(cluster, "are free; free some there");
+    expect_refusal(cluster, "are free; free up space on that disk");
     cluster.stop_all();
     disk.reset();
 }

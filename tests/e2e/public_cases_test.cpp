@@ -320,7 +320,7 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
     // The member answers, and only the agent is refused: nothing is lost.
     cluster.await("the reason", [&] {
         const std::string status = cluster.command({"status"}).out;
-        return status.find("authentication refuses the agents") != std::string::npos;
+        return status.find("authentication rejects the agents") != std::string::npos;
     });
     EXPECT_EQ(cluster.member(0)["ready"], true);
     const std::string as_root = "--user root:pw ";

@@ -65,7 +65,7 @@ struct FullDisk : Lifecycle {
     static void expect_full(const Ran& ran, const fs::path& disk) {
         EXPECT_EQ(ran.status, 1) << ran.out << ran.err;
         EXPECT_NE(ran.err.find("no space left on " + disk.string()), std::string::npos) << ran.err;
-        EXPECT_NE(ran.err.find("free some there"), std::string::npos) << ran.err;
+        EXPECT_NE(ran.err.find("free up space on that disk"), std::string::npos) << ran.err;
     }
 
     const test::TempDir dir;

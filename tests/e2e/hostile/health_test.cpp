@@ -144,7 +144,7 @@ TEST_F(Health, AuthenticationGetsTheUserOfTheAgents) {
                              "; etcdctl user add root:pw && etcdctl user grant-role root root && "
                              "etcdctl auth enable");
     ASSERT_EQ(enabled.status, 0) << enabled.err;
-    const auto found = await_problem(0, "authentication refuses the agents");
+    const auto found = await_problem(0, "authentication rejects the agents");
     cluster().await("a ready member", [&] { return cluster().member(0)["ready"] == true; });
     type_command_of(found, "export ETCDCTL_PASSWORD=pw; ");
     cluster().await("no problem", [&] { return problem(0, "").is_null(); });
@@ -294,7 +294,7 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
         {"upgrade", "--etcd", cluster().etcd(), "--replica", "1", "--timeout", "5s"});
     EXPECT_NE(upgrade.status, 0);
     EXPECT_EQ(cluster().etcd_pid(1), other);
-    EXPECT_GT(await_problem(2, "disk does not answer")["since_us"], 0);
+    EXPECT_GT(await_problem(2, "disk is not responding")["since_us"], 0);
     expect_not_ready(2);
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     cluster().await_steady(3);

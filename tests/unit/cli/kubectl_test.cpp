@@ -234,8 +234,10 @@ TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
 TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
     std::vector<PodReply> replies = two_of_three();
     Json answer = own_answer(0);
-    answer[0]["self"]["control_plane"] = {
-        {"running", true}, {"pid", 7}, {"exits", 2}, {"last_exit", "ended by itself, signal 9"}};
+    answer[0]["self"]["control_plane"] = {{"running", true},
+                                          {"pid", 7},
+                                          {"exits", 2},
+                                          {"last_exit", "exited unexpectedly, signal 9"}};
     replies[0].said = answer.dump();
     // Kubernetes sorts the containers by name.
     Json& containers = replies[0].pod.object["status"]["containerStatuses"];
