@@ -59,7 +59,7 @@ Exit plan(const RecoverArguments& arguments) {
             for (const Json& member : (*status)["members"])
                 if (serves_clients(member))
                     return fail(Exit::refused, text_in(member, "name") +
-                                                   " serves, so quorum is not lost; see " +
+                                                   " is serving, so quorum is not lost; see " +
                                                    target->command("status"));
         plan["set_aside"] = former;
         if (!printed(arguments, plan))
@@ -86,7 +86,7 @@ Exit apply(const RecoverArguments& arguments) {
                     });
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
-              << " waits until it is done" << std::endl;
+              << " waits for the rebuild to finish" << std::endl;
     return Exit::ok;
 }
 

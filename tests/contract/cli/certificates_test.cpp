@@ -88,7 +88,7 @@ TEST_F(CertificateVerbs, WhatCannotBeDoneIsSaidInOneLine) {
     EXPECT_EQ(quorate({"rotate", "--finish"}).status, usage);
     const Ran none = quorate({"rotate", "--authority"});
     EXPECT_NE(none.status, 0);
-    EXPECT_THAT(none.err, HasSubstr("quorate up makes them"));
+    EXPECT_THAT(none.err, HasSubstr("quorate up creates them"));
     fs::remove_all(dir / "cluster");
     EXPECT_EQ(quorate({"list"}).status, usage);
 }

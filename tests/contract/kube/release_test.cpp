@@ -295,7 +295,8 @@ TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
 
 TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
     must(helm(set + "persistence.volumeClaim.storageClass=typo"));
-    EXPECT_THAT(status_with("\"typo\" not found"), HasSubstr("the claim data-q-0 has no volume"));
+    EXPECT_THAT(status_with("\"typo\" not found"),
+                HasSubstr("the PersistentVolumeClaim data-q-0 has no volume"));
 
     set_status(
         "pod/q-0",

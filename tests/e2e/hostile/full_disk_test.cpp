@@ -115,14 +115,14 @@ TEST_F(FullDisk, OfAStoreDelaysAContinuousBackup) {
     await_line(full, 1);
     EXPECT_TRUE(stored().empty());
     ballast.reset();
-    await_line("the backup continues", 1);
+    await_line("the backup has resumed", 1);
 
     ballast.emplace(dir / "backups", 0);
     put("word", "written while the disk is full");
     await_line(full, 2);
     put("word", "and this");
     ballast.reset();
-    await_line("the backup continues", 2);
+    await_line("the backup has resumed", 2);
     const auto now = cluster().serving_client()->status(seconds(30)).revision;
     const fs::path db = dir / "x.db";
     cluster().await("all changes in the store", [&] {

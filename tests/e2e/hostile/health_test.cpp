@@ -213,7 +213,7 @@ TEST_F(HealthOfUpgrades, ABadArgumentIsNamedInEtcdsWords) {
     // etcd reads this value only when it starts its server.
     const Ran started = upgrade_with("--auto-compaction-retention=soon");
     EXPECT_EQ(started.status, 5);
-    for (const char* words : {"soon", "serves with its former etcd again"})
+    for (const char* words : {"soon", "is serving with its previous etcd again"})
         EXPECT_NE(started.err.find(words), std::string::npos) << started.err;
     cluster().await_steady(1);
 }

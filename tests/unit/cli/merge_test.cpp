@@ -99,7 +99,8 @@ TEST(Merge, AReplicaThatOnePeerCannotLookUpDoesNotResolve) {
     EXPECT_EQ(render_status(merge({}, answers), Colour::none).find("DNS"), std::string::npos);
     answers[2]["view"]["members"][1]["resolves"] = false;
     const std::string text = render_status(merge({}, answers), Colour::none);
-    EXPECT_NE(text.find("DNS does not resolve for other replicas: quorate-1\n"), std::string::npos)
+    EXPECT_NE(text.find("other replicas cannot resolve the DNS name of: quorate-1\n"),
+              std::string::npos)
         << text;
 }
 

@@ -133,7 +133,7 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     const Json self = status_from(state_of_three(), extras)["self"];
     EXPECT_EQ(self["set_aside"]["kept"][0]["epoch"], 2);
     EXPECT_EQ(cli::render_set_aside(Json::array({self})),
-              "quorate-0: former data is kept in " + kept.path.string() +
+              "quorate-0: old data is kept in " + kept.path.string() +
                   " and 1 more, 6.0 MiB; see quorate set-aside list\nquorate-0: deleted the "
                   "set-aside data " +
                   kept.path.string() + ": the volume was full\n");

@@ -88,7 +88,7 @@ class Inquiry {
             message.erase(0, at + preamble.size());
         Cause cause{"Kubernetes cannot create the pod: " + message,
                     text_field(event, "/firstTimestamp"),
-                    "change the values or the policy that this message names",
+                    "change the Helm values, or the policy named in this message",
                     by_kubectl({"describe", "statefulset", cluster_.name()})};
         const std::string sizes =
             "controlPlane.statefulSet.resources or .persistence.volumeClaim.size";
@@ -138,7 +138,7 @@ class Inquiry {
             Json event = last_event(claim, {"ProvisioningFailed", "FailedBinding"});
             if (event.is_null()) event = last_event(claim, {"ExternalProvisioning"});
             const std::string storage_class = text_field(claim, "/spec/storageClassName");
-            return Cause{"the claim " + name + " has no volume" +
+            return Cause{"the PersistentVolumeClaim " + name + " has no volume" +
                              (event.is_null() ? "" : ": " + text_field(event, "/message")),
                          text_field(claim, "/metadata/creationTimestamp"),
                          storage_class.empty()
