@@ -740,7 +740,7 @@ spec:
             summary: "cluster ns/q, in the last 3d: snapshots shrank by more than half"
             description: |-
               Quorate: continues to prune older snapshots according to quorate.backup.keep
-              next step: check whether keys were deleted by mistake before the older snapshots are pruned; compare the snapshots in the backup's log: kubectl logs deployment/q-backup --namespace ns
+              next step: if keys were deleted by mistake, restore an older snapshot before it is pruned; the backup's log names the recent snapshots: kubectl logs deployment/q-backup --namespace ns
 ---
 # Source: quorate/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -182,6 +182,6 @@ spec:
             summary: "{{ $cluster }}, in the last 3d: snapshots shrank by more than half"
             description: |-
               Quorate: continues to prune older snapshots according to quorate.backup.keep
-              next step: check whether keys were deleted by mistake before the older snapshots are pruned; compare the snapshots in the backup's log: {{ $backupLog }}
+              next step: if keys were deleted by mistake, restore an older snapshot before it is pruned; the backup's log names the recent snapshots: {{ $backupLog }}
         {{- end }}
 {{- end }}
