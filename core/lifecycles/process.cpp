@@ -40,7 +40,9 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
     start.initial_cluster =
         founder ? initial_cluster(facts, record.founders) : entry.initial_cluster;
     start.token = record.token;
-    start.flags = flags_for(facts.settings.etcd_version);
+    const bool is_alone = is_sole_member(facts) && facts.disk && facts.disk->members.size() == 1;
+    start.flags = is_alone ? log_flags_for(facts.settings.etcd_version)
+                           : flags_for(facts.settings.etcd_version);
     turn.next.retry_at = Instant{};
     turn.commands.emplace_back(start);
 }

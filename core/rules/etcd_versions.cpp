@@ -63,12 +63,17 @@ std::string version_refusal(Version version) {
     return {};
 }
 
-std::vector<std::string> flags_for(Version version) {
+std::vector<std::string> log_flags_for(Version version) {
     std::vector<std::string> flags;
     if (has(version, logger_must_be_named)) {
         flags.emplace_back("--logger=zap");
         flags.emplace_back("--log-outputs=stderr");
     }
+    return flags;
+}
+
+std::vector<std::string> flags_for(Version version) {
+    std::vector<std::string> flags = log_flags_for(version);
     if (has(version, corrupt_check_old_flags))
         flags.emplace_back("--experimental-initial-corrupt-check=true");
     if (has(version, corrupt_check_new_flags))
