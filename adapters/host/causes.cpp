@@ -156,9 +156,20 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
     const std::string twice = mebibytes(allowed * 2);
     if (in_a_pod(config)) {
         // A StatefulSet does not roll out a change while its pods are not ready.
-        problem.step = "run helm upgrade with --reuse-values --set " + resources +
-                       "limits.memory=" + twice + "Mi or more, then delete this pod";
-        problem.command = restart_command(config);
+        problem.step = "raise the limit now, and keep it in your Helm values (" + resources +
+                       "limits.memory=" + twice + "Mi)";
+        problem.command = {"kubectl",
+                           "set",
+                           "resources",
+                           "statefulset",
+                           config.home.substr(config.home.find('/') + 1),
+                           "--containers=quorate",
+                           "--limits=memory=" + twice + "Mi",
+                           "--namespace",
+                           namespace_of(config),
+                           "&&"};
+        for (std::string& word : restart_command(config))
+            problem.command.push_back(std::move(word));
         return problem;
     }
     problem.step = "raise the limit to " + twice + " MiB or more (MemoryMax in a systemd unit)";

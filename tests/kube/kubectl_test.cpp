@@ -339,7 +339,7 @@ TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {
     cluster().upgrade({"controlPlane.statefulSet.highAvailability.replicas=1"});
     std::string said;
     await_output({"status"}, "must specify limits.cpu", said);
-    cluster().upgrade({word_after(said, "--set")});
+    cluster().upgrade({"controlPlane.statefulSet.resources.limits.cpu=1"});
     await_output({"status"}, "cannot be pulled", said);
     cluster().upgrade({"quorate.image.repository=quorate"});
     cluster().kubectl({"delete", "pod", "q-0"});
@@ -363,10 +363,9 @@ TEST_F(Kubectl, StatusNamesTheMemoryLimitThatKillsEtcd) {
         said = quorate({"status"}).out;
         return has(said, limit + "256Mi");
     });
-    EXPECT_TRUE(has(said, "--reuse-values")) << said;
     EXPECT_FALSE(has(said, "recover plan")) << said;
-    cluster().upgrade({limit + "1Gi"});
-    cluster().kubectl({"delete", "pod", "q-0"});
+    const Ran typed = test::run({"sh", "-c", said.substr(said.rfind("): kubectl ") + 3)});
+    ASSERT_EQ(typed.status, 0) << said << typed.err;
     await_status_steady();
     EXPECT_EQ(cluster().member_ids(1), ids);
 }

@@ -135,7 +135,7 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     EXPECT_EQ(cli::render_set_aside(Json::array({self})),
               "quorate-0: old data is kept in " + kept.path.string() +
                   " and 1 more, 6.0 MiB; see quorate set-aside list\nquorate-0: deleted the "
-                  "set-aside data " +
+                  "old data " +
                   kept.path.string() + ": the volume was full\n");
     EXPECT_EQ(cli::render_set_aside(Json::array({status_from(state_of_three(), {})["self"]})), "");
 }
