@@ -23,13 +23,13 @@ spec:
       rules:
         - alert: QuorateQuorumLost
           expr: |-
-            sum(quorate_ready{ {{- $of -}} }) < floor(max(quorate_desired_replicas{ {{- $of -}} }) / 2) + 1
+            sum(quorate_ready{ {{- $of -}} }) == 0
               and max(quorate_desired_replicas{ {{- $of -}} }) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "{{ $cluster }}, for at least 1m: too few replicas are ready for a quorum, so writes are probably failing"
+            summary: "{{ $cluster }}, for at least 1m: no replica is ready, so writes are probably failing"
             description: |-
               Quorate: restarts failed members, and waits for your approval before any step that could lose data
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
