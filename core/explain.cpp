@@ -137,7 +137,7 @@ struct Seen {
     static std::string found_text(const ContentFound& found) {
         std::string text;
         for (const MemberId id : found.doubted)
-            text += ", suspects wrong content on member " + hex(id);
+            text += ", suspects bad data on member " + hex(id);
         for (const MemberId id : found.agreed)
             text += ", found that member " + hex(id) + " has matching content";
         return text + ", compared " + std::to_string(found.age.us / 1'000'000) + " s ago";
@@ -158,7 +158,8 @@ struct Wanted {
     }
     std::string operator()(const StopEtcd&) const { return "stop etcd"; }
     std::string operator()(const RebuildEtcd& body) const {
-        return "rebuild epoch " + std::to_string(body.epoch.value) + " from this volume";
+        return "rebuild the cluster as epoch " + std::to_string(body.epoch.value) +
+               " from this volume";
     }
     std::string operator()(const WriteRecord& body) const {
         return "write record revision " + std::to_string(body.record.revision.value);
@@ -211,24 +212,26 @@ const char* because_of_retired(RuleId rule) {
         const char* text;
     };
     constexpr Reason reasons[] = {
-        {RuleId::R01, "examines the volume before etcd starts (now X03)"},
+        {RuleId::R01, "examines the volume before etcd starts (now rule X03)"},
         {RuleId::R02,
-         "there is no cluster yet; writes to the record that this volume is empty (now X22)"},
-        {RuleId::R06, "the volume is usable; claims it with a new nonce (now X28)"},
+         "there is no cluster yet; writes to the record that this volume is empty (now rule X22)"},
+        {RuleId::R06, "the volume is usable; assigns it a new nonce (now rule X28)"},
         {RuleId::R12,
-         "the volume does not hold its member's latest data; sets the data aside (now X25)"},
-        {RuleId::R14, "there is no data to start from; asks to join as a learner (now X27)"},
+         "the volume does not hold its member's latest data; sets the data aside (now rule X25)"},
+        {RuleId::R14, "there is no data to start from; asks to join as a learner (now rule X27)"},
         {RuleId::R17,
-         "the replica is not desired, or the cluster is paused; etcd stays stopped (now X29)"},
-        {RuleId::R19, "a rebuild from this volume is approved; rebuilds the cluster (now X10)"},
-        {RuleId::R23, "writes this volume's last log position to the record (now X06)"},
-        {RuleId::R24, "the agent exits (now X05)"},
+         "the replica is beyond the desired replica count, or the cluster is paused; etcd stays "
+         "stopped (now rule X29)"},
+        {RuleId::R19,
+         "a rebuild from this volume is approved; rebuilds the cluster (now rule X10)"},
+        {RuleId::R23, "writes this volume's last log position to the record (now rule X06)"},
+        {RuleId::R24, "the agent exits (now rule X05)"},
         {RuleId::R25, "manual action is required (now one rule per cause)"},
         {RuleId::R28,
-         "the cluster record was lost or rolled back; restores the newest version (now X04)"},
+         "the cluster record was lost or rolled back; restores the newest version (now rule X04)"},
         {RuleId::R29,
          "this volume has newer data than the approved rebuild would keep; cancels the rebuild "
-         "(now X14)"},
+         "(now rule X14)"},
     };
     for (const Reason& reason : reasons)
         if (reason.rule == rule) return reason.text;

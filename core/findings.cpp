@@ -110,7 +110,7 @@ Finding weighed(Finding offer, const VoterVolumes& volumes) {
                   "keeps all data and waits for a quorum",
                   ""};
     if (volumes.intact.size() >= volumes.needed) {
-        found.what += ", but the data of a quorum is intact on " + named(volumes.intact);
+        found.what += ", but enough data for a quorum is intact on " + named(volumes.intact);
         found.step = "check that etcd stays up and that the replicas can reach each other";
         found.command = verb_for("log", volumes.intact.front());
         return found;

@@ -29,8 +29,9 @@ class Check {
         if (!remembered) return;
         ++counts_.claims;
         if (state_.facts.disk->last < remembered->what.position)
-            found("S5", "the log on a claimed volume ends before the position that replica " +
-                            std::to_string(remembered->by.value) + " last saw");
+            found("S5",
+                  "the log on a volume accepted for use ends before the position that replica " +
+                      std::to_string(remembered->by.value) + " last saw");
     }
 
     void one_change_at_a_time() {

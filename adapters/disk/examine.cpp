@@ -143,7 +143,7 @@ std::string fault_of_pair(const DbFacts& db, const WalFacts& wal, const DiskRepo
     if (report.snapshot_index.value == 0 && revision > wal.writes + 1) {
         return "the db is at revision " + std::to_string(revision) + ", but the log holds only " +
                std::to_string(wal.writes) +
-               " writes and no earlier snapshot; new members would stay empty";
+               " writes and no earlier snapshot; new members would not receive the data";
     }
     return {};
 }

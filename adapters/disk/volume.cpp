@@ -62,9 +62,10 @@ Result<void> refuse_mounts_in_data(const Volume& volume) {
 Result<void> stamp_identity(const Volume& volume, const VolumeIdentity& identity) {
     const fs::path path = volume.root / "identity";
     if (!valid_lineage(identity.lineage)) {
-        return refused("a lineage must be 1 to 64 letters, digits and dashes, not \"" +
-                           identity.lineage.value + "\"",
-                       path.string());
+        return refused(
+            "a lineage (unique cluster ID) must be 1 to 64 letters, digits and dashes, not \"" +
+                identity.lineage.value + "\"",
+            path.string());
     }
     if (auto made = make_directory(volume.root); !made) return made;
     return replace_file(path, identity_text(identity));

@@ -52,7 +52,7 @@ CommandEnded not_as_assumed(CommandId id, const char* why) {
     return {id, Refused{Refusal::precondition, why}, Nothing{}};
 }
 CommandEnded without_authority(CommandId id) {
-    return not_as_assumed(id, "this agent no longer holds the authority lease");
+    return not_as_assumed(id, "this agent no longer holds the membership lease");
 }
 
 CommandEnded disarmed(etcd::Client& client, CommandId id, etcd::AlarmKind kind,

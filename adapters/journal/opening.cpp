@@ -249,7 +249,7 @@ void remove_oldest_set_aside(const WorkDirectory& journal) {
 tl::unexpected<Failure> cannot_open(const Status& status, const fs::path& path) {
     if (is_in_use(status))
         return refused("the journal is in use by a running process (" + status.ToString() +
-                           "); stop it first, or read it with open_read_only",
+                           "); stop that process first",
                        path.string());
     return unavailable("cannot open the journal: " + status.ToString(), path.string());
 }

@@ -201,9 +201,9 @@ std::string purpose_of(const std::string& file, X509* certificate) {
     if (file == "ca") return "signs the other certificates";
     const auto role = role_of(certificate);
     if (!role) return "not issued by quorate";
-    if (*role == Role::peer) return "etcd, for its clients and members";
+    if (*role == Role::peer) return "etcd server and peer connections";
     if (*role == Role::client) return "etcd clients";
-    return "an agent, for the other agents";
+    return "connections between agents";
 }
 
 // "peer" for peer.crt, in the order of names.

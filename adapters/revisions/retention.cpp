@@ -105,8 +105,8 @@ std::vector<std::string> reasons_to_keep(const std::vector<Taken>& all, const Re
         for (std::size_t i = all.size(); i-- > 0;)
             if (all[i].*is) return add(reasons[i], reason);
     };
-    keep_newest(&Taken::proven, "newest proven");
-    keep_newest(&Taken::drilled, "newest drilled");
+    keep_newest(&Taken::proven, "newest verified");
+    keep_newest(&Taken::drilled, "newest restored by a drill");
     return reasons;
 }
 

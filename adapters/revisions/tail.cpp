@@ -358,7 +358,7 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
         const auto before = before_deletion(store, chains, moment.deleted_key, private_key);
         if (!before) return tl::unexpected(before.error());
         if (*before) return **before;
-        return refused("has no change that deletes " + moment.deleted_key +
+        return refused("contains no deletion of " + moment.deleted_key +
                            "; its newest change is from " + utc_text(newest.complete_at),
                        "the store");
     }

@@ -370,7 +370,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {R04,  gathering,          founders_may_be_named,         name_founders,       gathering,          "all initial members have empty volumes; writes the initial member list to the record"},
 
     {R50,  claiming,           others_know_more,              start_over,          examining,          "other agents have seen newer data than this volume holds; cancels the etcd start"},
-    {R07,  claiming,           volume_is_claimed,             serve,               serving,            "the volume is claimed; etcd can start"},
+    {R07,  claiming,           volume_is_claimed,             serve,               serving,            "the volume's nonce is confirmed; etcd can start"},
     {R33,  claiming,           record_is_missing,             start_over,          examining,          "the cluster record is missing; cancels the etcd start"},
     {R34,  claiming,           rebuild_is_ordered,            start_over,          examining,          "a rebuild is pending; cancels the etcd start"},
     {R35,  claiming,           store_stays_behind,            start_over,          examining,          "the cluster record was rolled back; cancels the etcd start"},

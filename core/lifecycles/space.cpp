@@ -161,7 +161,7 @@ constexpr Rule<SpaceState> rules[] = {
     {B17,  defragmenting, authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, defragmenting, member_is_being_defragmented},
     {wait, defragmenting, cluster_is_unsettled},
-    {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member, which blocks its requests meanwhile"},
+    {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member; requests to that member block until it finishes"},
     {wait, defragmenting, sizes_are_outdated},
     {B06,  defragmenting, there_is_room,                disarm,           disarming,     "every member has free space again; disarms the alarm"},
     {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts all revisions"},

@@ -144,7 +144,7 @@ const char* because(RuleId planner_rule) {
         case 0:
             return "the record contains a member that etcd no longer lists";
         case 1:
-            return "a learner whose peer URL belongs to no replica holds the only learner slot";
+            return "the only learner slot is taken by a learner whose peer URL matches no replica";
         case 2:
             return "the learner's replica is no longer desired";
         case 3:

@@ -17,16 +17,16 @@ constexpr RecoveryRow table[] = {
     {RuleId::D02, { n,     _,      _,     n,   y,        _,     _ },     impossible,      "an existing member cannot restart from an empty volume"},
     {RuleId::D03, { n,     _,      _,     y,   _,        y,     _ },     impossible,      "the volume has data, so etcd has already started on it"},
     {RuleId::D04, { n,     n,      _,     n,   n,        _,     y },     record_empty,      "there is no cluster yet and this volume is empty: the replica can be an initial member"},
-    {RuleId::D05, { n,     n,      _,     n,   n,        _,     n },     wait,            "there is no cluster yet, and this replica is not desired"},
+    {RuleId::D05, { n,     n,      _,     n,   n,        _,     n },     wait,            "there is no cluster yet, and this replica is beyond the desired replica count"},
     {RuleId::D06, { n,     n,      _,     y,   _,        n,     _ },     refuse_to_found, "there is data but no cluster record: bootstrapping would create a second cluster"},
     {RuleId::D07, { n,     y,      y,     y,   y,        n,     _ },     start,           "the volume holds its member's latest data"},
     {RuleId::D08, { n,     y,      y,     y,   n,        n,     _ },     set_aside,       "the volume does not hold its member's latest data"},
-    {RuleId::D09, { n,     y,      y,     n,   n,        y,     _ },     start,           "an initial member or new learner that has not written anything yet"},
+    {RuleId::D09, { n,     y,      y,     n,   n,        y,     _ },     start,           "this initial member or new learner has not written anything yet"},
     {RuleId::D10, { n,     y,      y,     n,   n,        n,     y },     ask_admission,   "the member's data is lost: the replica can only join as a new member"},
-    {RuleId::D11, { n,     y,      y,     n,   n,        n,     n },     wait,            "the data is lost and the replica is not desired: its member will be removed"},
+    {RuleId::D11, { n,     y,      y,     n,   n,        n,     n },     wait,            "the data is lost and the replica is beyond the desired replica count: its member will be removed"},
     {RuleId::D12, { n,     y,      n,     y,   _,        n,     _ },     set_aside,       "the data of a removed member is never reused"},
-    {RuleId::D13, { n,     y,      n,     n,   n,        _,     y },     ask_admission,   "the replica is desired, has no data and is not a member"},
-    {RuleId::D14, { n,     y,      n,     n,   n,        _,     n },     wait,            "the replica is neither desired nor a member"},
+    {RuleId::D13, { n,     y,      n,     n,   n,        _,     y },     ask_admission,   "the replica should run, but has no data and is not a member"},
+    {RuleId::D14, { n,     y,      n,     n,   n,        _,     n },     wait,            "the replica is beyond the desired replica count and is not a member"},
 };
 // clang-format on
 

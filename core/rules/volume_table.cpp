@@ -538,13 +538,13 @@ constexpr std::array table{
     waits<condemned_data_is_gone>          ("the record cannot be written right now"),
 
     parks<another_agent_knows_a_cluster>   (X21, "no cluster record found, but another agent knows of an existing cluster",
-                                                 "wait for that replica to restore the record, or move its data away if the cluster is really new", known_cluster),
+                                                 "wait for that replica to restore the record, or move its data away if you intend to create a new cluster", known_cluster),
     parks<volume_belongs_to_a_cluster>     (X36, "this volume belongs to a cluster whose record is missing",
                                                  "wait for a replica with data to restore the record; if none has data, restore a snapshot (quorate up --from)", cluster_of_volume),
     waits<founding_cannot_be_recorded>     ("the record cannot be written right now"),
     row  <cluster_may_be_founded>          (X22, report_empty, "there is no cluster yet; writes to the record that this volume is empty"),
     parks<data_has_no_record>              (X23, "there is etcd data on this volume but no cluster record",
-                                                 "restore the record, or move the data away if the cluster is really new"),
+                                                 "restore the record, or move the data away if you intend to create a new cluster"),
     parks<only_copy_does_not_continue>     (X24, "the only member's volume cannot be used; nothing was moved", restore_last_copy, discontinuity_alone),
     row  <data_does_not_continue>          (X25, set_aside, "the volume does not hold this replica's latest data; sets the data aside", discontinuity_in_full),
     parks<only_copy_is_gone>               (X26, "the only member's volume is empty", restore_last_copy),
@@ -557,8 +557,8 @@ constexpr std::array table{
     parks<majority_went_back>              (X35, "this volume and others were rolled back; starting etcd on them would lose acknowledged writes",
                                                  quorum_is_needed_step, what_is_missing),
     waits<record_may_be_old>               ("another agent has a newer record and is restoring it"),
-    row  <etcd_may_start>                  (X28, claim, "the volume is usable; claims it with a new nonce"),
-    row  <replica_is_not_wanted>           (X29, stay_idle, "this replica is not desired, or the cluster is paused; etcd stays stopped"),
+    row  <etcd_may_start>                  (X28, claim, "the volume is usable; assigns it a new nonce"),
+    row  <replica_is_not_wanted>           (X29, stay_idle, "this replica is beyond the desired replica count, or the cluster is paused; etcd stays stopped"),
     parks<nothing_else_fits>               (X30, "examining the volume gave contradictory results", "report a bug and attach the journal"),
 };
 // clang-format on
@@ -578,7 +578,7 @@ Words why_not_set_aside(const State& state) { return {.detail = state.facts.not_
 constexpr std::array instead_of_setting_aside{
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
-    waits<quorum_may_return> ("the data is set aside only once other members are serving again"),
+    waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
     parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; nothing was moved",
                                    quorum_is_needed_step, why_kept),
 };

@@ -53,9 +53,9 @@ const char* name_of(pki::Stage stage) {
 }
 
 std::string for_clients_of(const fs::path& dir) {
-    return "clients that use copies now need:\n  " + (dir / "ca.crt").string() + "   both CAs\n  " +
-           (dir / "client.crt").string() + " and client.key, or a certificate of their own that " +
-           (dir / "ca.key").string() +
+    return "clients with their own copies of the certificates now need:\n  " +
+           (dir / "ca.crt").string() + "   both CAs\n  " + (dir / "client.crt").string() +
+           " and client.key, or a certificate of their own that " + (dir / "ca.key").string() +
            " has signed\nrestart clients that read these files only at startup\n";
 }
 

@@ -82,8 +82,9 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
     if (holds_volumes(layout)) {
         if (ports_are_named) return {};
         return refused(
-            "holds the volumes of a cluster, but its ports are not recorded on them, in "
-            "cluster/setup.json or in client.env; specify the original values: quorate up --dir " +
+            "holds the volumes of a cluster, but the cluster's ports were not found in the "
+            "volumes, "
+            "cluster/setup.json or client.env; specify the original values: quorate up --dir " +
                 dir.string() + " --port-base N --replicas N",
             dir);
     }

@@ -583,14 +583,16 @@ void add_follow(const Verb& snapshot) {
         "follow", "runs a continuous backup that saves every change within seconds");
     verb.add_option("store", arguments->store, store_help).required();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of any etcd to use instead, such as https://db:2379");
-    verb.add_option("--keys", arguments->keys,
-                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
+    verb.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
         .needs("--endpoint");
     verb.add_option("--schedule", arguments->schedule,
-                    "when to take a new snapshot: 6h after the last one, @daily, or \"0 3 * * *\" "
-                    "as in cron")
+                    "when to take a new snapshot: an interval (6h) or a cron schedule "
+                    "(@daily, \"0 3 * * *\")")
         .show_default();
     verb.add_option("--prove-every", arguments->prove_every,
                     "how often to compare the backup's hash with the member's")

@@ -31,7 +31,7 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
         restore.go_on = "quorate scale " + std::to_string(plan.replicas) + dir;
         return restore;
     }
-    restore.reached = is_paused ? "while the cluster was paused; the current data is in place"
+    restore.reached = is_paused ? "while the cluster was paused; the data has not been replaced"
                                 : "before it changed anything; the cluster still has its data";
     restore.go_back = "quorate restore abort" + dir;
     return restore;

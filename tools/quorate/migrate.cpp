@@ -228,7 +228,7 @@ void add_migrate(const Verb& program) {
     add_migrate_plan(verb);
 
     const Verb applied = add("apply", "carries out the plan");
-    applied.add_option("--token", arguments->token, "the token that plan printed").required();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.add_option("--then", arguments->then,
                        "command that starts the control plane with the new etcd, run at the end");
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")

@@ -32,7 +32,7 @@ Result<Revision> back_to_kine(const std::filesystem::path& copy, const std::stri
     if (!written) return tl::unexpected(written.error());
     print_written(to, written->keys, written->revision, "kine with SQLite");
     for (const std::string& key : written->renumbered)
-        warn(key + " has a new revision, because it shared one with another key");
+        warn(key + " has a new revision, because another key had the same revision");
     return written->revision;
 }
 

@@ -83,7 +83,8 @@ class PodMigration {
         const auto closed = (*source)->is_closed();
         if (!closed || *closed) return {};
         return refused(
-            "accepts writes again after its migration, so this cluster may be out of date. To keep "
+            "was migrated but is accepting writes again, so this cluster may be out of date. To "
+            "keep "
             "this cluster, remove migrateFromDeployedEtcd; to migrate again, first delete this "
             "cluster's data: docs/kubernetes/operate.md#remove",
             (*source)->name());

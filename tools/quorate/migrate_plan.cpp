@@ -256,7 +256,7 @@ Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
 Option add_source(const Verb& verb, MigrationSource& source) {
     verb.add_option(
         "--keys", source.keys,
-        "for an etcd source: a directory with ca.crt, client.crt and client.key, or ca.key");
+        "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
     verb.add_option("--password-file", source.password_file,
                     "file with the database password; default: PGPASSWORD or MYSQL_PWD");
     return verb.add_option("source", source.place, migration_source_help);

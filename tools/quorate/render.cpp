@@ -230,7 +230,7 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
     text += "acknowledged writes: ";
     text += plan["may_lose"] == true
                 ? "may be lost if only the lost or unreachable replicas had them\n"
-                : "none will be lost; the best survivor has all of them\n";
+                : "none will be lost; the most up-to-date surviving replica has all of them\n";
     text += "revision is raised by: " + text_in(plan, "revision_raised_by") + "\n";
     // An agent of an older release does not report this.
     text += render_set_aside(plan.value("set_aside", Json::array())) + "\n";

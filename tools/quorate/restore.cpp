@@ -136,9 +136,10 @@ Exit apply(const RestoreArguments& arguments) {
     const bool runs = running_up(layout).has_value();
     const Revision before = served_revision(layout);
     if (before > plan->served)
-        std::cout << before.value - plan->served.value
-                  << " revisions were written since the plan; they are set aside as well"
-                  << std::endl;
+        std::cout
+            << before.value - plan->served.value
+            << " revisions have been written since the plan was made; they are set aside as well"
+            << std::endl;
     const auto remember = [&](std::uint32_t replicas) {
         plan->replicas = replicas;
         return write_restore_plan(layout, *plan);

@@ -70,9 +70,9 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
         no != nullptr && no->refusal == Refusal::disk)
         return tl::unexpected(fail(Exit::failed, no->text));
     if (!std::holds_alternative<Bytes>(today))
-        return tl::unexpected(
-            fail(Exit::failed,
-                 member->origin.member + " returned no copy of the current data; try again"));
+        return tl::unexpected(fail(
+            Exit::failed,
+            member->origin.member + " did not return a snapshot of the current data; try again"));
     auto changes = revisions::compare_content(folder / "snapshot.db", folder / "today.db");
     if (!changes) return tl::unexpected(fail(Exit::failed, changes.error()));
     std::error_code ignored;

@@ -194,7 +194,7 @@ void add_set_aside(const Verb& program) {
     add_output(listed, arguments->output);
     listed.runs([arguments] { return list_kept(*arguments); });
     purged.add_option("--older-than", arguments->older_than, "minimum age, such as 7d");
-    purged.add_option("names", arguments->names, "folders, as shown by list");
+    purged.add_option("names", arguments->names, "folder names from quorate set-aside list");
     purged.add_flag("--force", arguments->force, "delete the named folders even without a quorum");
     purged.runs([arguments] { return purge_kept(*arguments); });
 }

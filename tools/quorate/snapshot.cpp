@@ -286,11 +286,13 @@ void add_snapshot(const Verb& program) {
     const Verb created = verb.add_verb("create", "takes a snapshot from a serving member");
     created.add_option("store", arguments->store, store_help).required();
     created.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    created.add_option("--endpoint", arguments->endpoint,
-                       "client URL of any etcd to use instead, such as https://db:2379");
+    created.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
     created
-        .add_option("--keys", arguments->keys,
-                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
+        .add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
         .needs("--endpoint");
     created
         .add_option("--data", arguments->data,

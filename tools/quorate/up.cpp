@@ -232,8 +232,10 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
             return refused("a migration was interrupted; first run: quorate migrate abort" +
                                in_dir(plan.layout),
                            plan.layout.root());
-        return refused("creating the cluster from a snapshot was interrupted; retry with --from",
-                       plan.layout.root());
+        return refused(
+            "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
+            "--from",
+            plan.layout.root());
     }
     if (plan.desired.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
@@ -507,7 +509,8 @@ void add_up(const Verb& program) {
     verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
         .show_default();
     verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
-    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: from PATH, else bundled");
+    verb.add_option("--etcd", arguments->etcd,
+                    "etcd binary; default: etcd from PATH, or else the bundled etcd");
     verb.add_option("--port-base", arguments->port_base, "first port of replica 0; default: 2379");
     verb.add_option("--from", arguments->from.place,
                     "create the cluster from this snapshot store or snapshot file");
@@ -523,7 +526,8 @@ void add_up(const Verb& program) {
     verb.add_option("--set", arguments->set,
                     "a setting as KEY=VALUE; repeatable; see docs/reference/settings.md")
         .one_value_each_time();
-    verb.add_option("--unset", arguments->unset, "remove the KEY of an earlier --set; repeatable")
+    verb.add_option("--unset", arguments->unset,
+                    "remove a setting made earlier with --set; repeatable")
         .one_value_each_time();
     verb.runs([arguments] { return up(*arguments); });
 }

@@ -108,8 +108,8 @@ Exit upgrade(const UpgradeArguments& arguments) {
     const std::uint32_t replicas = (*desired)->replicas;
     if (arguments.replica && *arguments.replica >= replicas)
         return fail(Exit::usage, "--replica: " + std::to_string(*arguments.replica) +
-                                     " is not a valid replica; only " + std::to_string(replicas) +
-                                     " are desired");
+                                     " is out of range; the desired replica count is " +
+                                     std::to_string(replicas));
     const Upgrade upgrade{layout, *etcd, *timeout};
     return arguments.replica ? only(upgrade, replicas, Ordinal{*arguments.replica})
                              : all(upgrade, replicas);

@@ -416,9 +416,10 @@ void add_sim_verbs(const Verb& program) {
     const auto add_life = [&](const Verb& of) {
         of.add_option("--until", asked->until, "simulated time to run for, such as 300s");
         of.add_option("--replicas", asked->replicas,
-                      "number of replicas; default: drawn from the seed")
+                      "number of replicas; default: derived from the seed")
             .in_range(1U, limits::replicas_max);
-        of.add_option("--etcd", asked->etcd, "3.4, 3.5, 3.6 or 3.7; default: drawn from the seed");
+        of.add_option("--etcd", asked->etcd,
+                      "3.4, 3.5, 3.6 or 3.7; default: derived from the seed");
         of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
     };
     const auto add_which = [&](const Verb& of) {
@@ -473,7 +474,7 @@ void add_sim_verbs(const Verb& program) {
     add_life(cells);
     cells.runs([asked] { return coverage(*asked); });
     const Verb every = program.add_verb(
-        "enumerate", "injects each fault at each command of short reference scenarios");
+        "enumerate", "runs short reference scenarios, injecting each fault at each command");
     every.add_option("--reference", asked->reference, "reference scenario, or a folder of them")
         .show_default();
     every.add_option("--faults", asked->faults,

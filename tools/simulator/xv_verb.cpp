@@ -78,8 +78,9 @@ void add_xv(const Verb& program) {
                     "default: all installed")
         .one_value_each_time();
     verb.add_flag("--model-only", asked->options.model_only,
-                  "starts no etcd: compares the model with the results in the files");
-    verb.add_flag("--rewrite", asked->options.rewrite, "writes what real etcd did into the files");
+                  "compares the model with the saved results, without starting etcd");
+    verb.add_flag("--rewrite", asked->options.rewrite,
+                  "saves the results from real etcd in the scenario files");
     verb.add_option("--times", asked->options.times, "number of runs on real etcd")
         .in_range(1U, 1000U);
     verb.add_option("--jobs", asked->options.jobs, "number of clusters to run in parallel")

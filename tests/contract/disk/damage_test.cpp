@@ -317,7 +317,7 @@ TEST_F(Damage, RestoreCutShortIsNotExplainedByItsWal) {
     cut(segment, frames.back().offset);
     const DiskReport report = report_on(volume);
     EXPECT_EQ(report.shape, DiskShape::unreadable);
-    EXPECT_THAT(report.fault, HasSubstr("new members would stay empty"));
+    EXPECT_THAT(report.fault, HasSubstr("new members would not receive the data"));
 }
 
 // A WAL of more than one segment takes 64 MB of writes.

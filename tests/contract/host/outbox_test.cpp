@@ -114,7 +114,7 @@ TEST_F(OutboxChecks, WithoutAuthorityNoMemberIsRemoved) {
     desire(three);
     const Fence fence = acquire();
     const RemoveMember stale{Ordinal{0}, MemberId{7}, Fence{fence.value + 1}};
-    EXPECT_EQ("this agent no longer holds the authority lease", refused(carry(stale)));
+    EXPECT_EQ("this agent no longer holds the membership lease", refused(carry(stale)));
 }
 
 TEST_F(OutboxChecks, WhatWasSleptThroughIsNotCarriedOutAnyMore) {

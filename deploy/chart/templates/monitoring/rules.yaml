@@ -43,7 +43,7 @@ spec:
           annotations:
             summary: "{{ $cluster }}, for at least 5m: Prometheus is receiving no metrics; either no pod is running or scrapes are blocked"
             description: |-
-              Quorate: keeps working if only scrapes are blocked, but cannot repair anything without a running pod
+              Quorate: is unaffected if this is only a scrape failure, but cannot repair anything if no pod is running
               next step: check whether the pods are running (if so, check quorate.monitoring.serviceMonitor.from): kubectl quorate status {{ $target }}
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{ {{- $of -}} }) == 1
