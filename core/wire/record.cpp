@@ -67,7 +67,7 @@ std::string readable(std::string_view text) {
 // protobuf marks the place of an error in further lines.
 std::string in_one_line(std::string text) {
     std::replace(text.begin(), text.end(), '\n', ' ');
-    return text.empty() ? "not valid JSON" : text;
+    return text.empty() ? "it is not JSON" : text;
 }
 
 ClusterRecord readable(ClusterRecord record) {
@@ -83,10 +83,9 @@ ClusterRecord readable(ClusterRecord record) {
 }
 
 std::string in_words(const ReadError& error) {
-    if (!error.key) return "the stage field is missing or invalid";
+    if (!error.key) return "stage is missing or not known";
     const std::string name = "replica " + std::to_string(*error.key);
-    return error.is_double ? name + " is listed twice"
-                           : name + ": the claim field is missing or invalid";
+    return error.is_double ? name + " is there twice" : name + ": claim is missing or not known";
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/json_text.hpp"
-#include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 #include "tools/quorate/target.hpp"
 
@@ -57,9 +56,9 @@ Exit plan(const RecoverArguments& arguments) {
         // An agent that is cut off makes a plan although the other members serve.
         if (status)
             for (const Json& member : (*status)["members"])
-                if (serves_clients(member))
+                if (member["ready"] == true)
                     return fail(Exit::refused, text_in(member, "name") +
-                                                   " is serving, so quorum is not lost; see " +
+                                                   " serves, so quorum is not lost; see " +
                                                    target->command("status"));
         plan["set_aside"] = former;
         if (!printed(arguments, plan))
@@ -86,7 +85,7 @@ Exit apply(const RecoverArguments& arguments) {
                     });
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
-              << " waits for the rebuild to finish" << std::endl;
+              << " waits until it is done" << std::endl;
     return Exit::ok;
 }
 

@@ -28,7 +28,7 @@ spec:
       port: 2382
       targetPort: agent
 ---
-# For clients: routes only to ready replicas.
+# For clients: only replicas that serve.
 apiVersion: v1
 kind: Service
 metadata:

@@ -320,7 +320,7 @@ TEST_F(Pki, FilesOfAnotherAuthorityAreRefused) {
     write("peer.crt", first.at("peer.crt"));
     const auto keyless = ensure(start);
     ASSERT_FALSE(keyless);
-    EXPECT_THAT(keyless.error().what, testing::HasSubstr("does not match"));
+    EXPECT_THAT(keyless.error().what, testing::HasSubstr("does not belong"));
 }
 
 TEST_F(Pki, ADirectoryOfSomethingElseIsRefused) {

@@ -73,17 +73,18 @@ void add_target_as(const std::string& name, const Verb& verb, CommonArguments& a
         [&arguments](const std::string& value) {
             arguments.passed.emplace_back("--namespace", value);
         },
-        "same as in kubectl");
+        "as for kubectl");
     for (const char* flag : passed_on)
         verb.add_option(
             flag,
             [&arguments, flag](const std::string& value) {
                 arguments.passed.emplace_back(flag, value);
             },
-            "same as in kubectl");
+            "as for kubectl");
     verb.add_option("--kubectl", arguments.program,
                     "kubectl binary; default: $KUBECTL, then kubectl from PATH");
-    verb.add_option(arguments.timeout_flag, arguments.timeout, "timeout for each kubectl call")
+    verb.add_option(arguments.timeout_flag, arguments.timeout,
+                    "how long one call of kubectl may take")
         .show_default();
 }
 
@@ -154,7 +155,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     if (!found) {
         const std::string there = all.empty()
                                       ? "this namespace has none; choose another with --namespace"
-                                      : "available: " + names_of(all);
+                                      : "there are: " + names_of(all);
         return tl::unexpected(fail(
             Exit::usage, arguments.name.empty()
                              ? "specify a Quorate StatefulSet: " + there
