@@ -39,9 +39,9 @@ const char* name_of(DiskShape shape) {
         case DiskShape::whole:
             return "whole";
         case DiskShape::db_without_wal:
-            return "a db without a WAL";
+            return "missing its WAL";
         case DiskShape::wal_without_db:
-            return "a WAL without a db";
+            return "missing its database file";
         case DiskShape::unreadable:
             return "damaged";
     }
@@ -51,7 +51,7 @@ const char* name_of(DiskShape shape) {
 struct Words {
     std::string operator()(const Nothing&) const { return {}; }
     std::string operator()(const DiskReport& disk) const {
-        std::string text = std::string("; the disk is ") + name_of(disk.shape);
+        std::string text = std::string("; the volume is ") + name_of(disk.shape);
         if (disk.last.index.value != 0)
             text += ", last entry term " + std::to_string(disk.last.term.value) + " index " +
                     std::to_string(disk.last.index.value);
@@ -91,27 +91,27 @@ struct Seen {
     std::string operator()(const ReplicaProbed& seen) const {
         const MemberStatus& status = seen.status;
         const std::string replica = "replica " + ordinal_text(seen.ordinal);
-        if (status.unresolved) return replica + " cannot be asked: its name does not resolve";
+        if (status.unresolved) return replica + " cannot be probed: its name does not resolve";
         if (!status.answers) return replica + " does not answer";
         return replica +
                (status.learner  ? " answers as a learner"
                 : status.serves ? " serves"
-                                : " answers but does not serve") +
+                                : " answers but does not serve reads") +
                ", term " + std::to_string(status.term.value) + " index " +
                std::to_string(status.index.value);
     }
     std::string operator()(const MembersSeen& seen) const {
-        return "its etcd lists " + std::to_string(seen.list.members.size()) + " members";
+        return "the local etcd lists " + std::to_string(seen.list.members.size()) + " members";
     }
     std::string operator()(const EtcdExited& seen) const {
         const std::string how = seen.exit.signal != 0
                                     ? "signal " + std::to_string(seen.exit.signal)
                                     : "status " + std::to_string(seen.exit.status);
-        return "etcd ended with " + how +
+        return "etcd exited with " + how +
                (seen.exit.last_line.empty() ? "" : ": " + seen.exit.last_line);
     }
     std::string operator()(const AuthorityLost& seen) const {
-        return "authority lost: " + seen.why;
+        return "membership lease lost: " + seen.why;
     }
     std::string operator()(const TimerFired&) const { return "time passed"; }
     std::string operator()(const StopRequested& seen) const {
@@ -128,7 +128,7 @@ struct Seen {
     std::string operator()(const PeerReported& seen) const {
         std::string text = "the agent of replica " + ordinal_text(seen.from) + " reports its state";
         for (const auto& [ordinal, remembered] : seen.report.others)
-            text += ", remembers replica " + ordinal_text(ordinal) + " at term " +
+            text += ", last saw replica " + ordinal_text(ordinal) + " at term " +
                     std::to_string(remembered.position.term.value) + " index " +
                     std::to_string(remembered.position.index.value);
         if (seen.report.content) text += found_text(*seen.report.content);
@@ -137,13 +137,13 @@ struct Seen {
     static std::string found_text(const ContentFound& found) {
         std::string text;
         for (const MemberId id : found.doubted)
-            text += ", doubts the content of member " + hex(id);
+            text += ", suspects bad data on member " + hex(id);
         for (const MemberId id : found.agreed)
-            text += ", found that member " + hex(id) + " agrees";
+            text += ", found that member " + hex(id) + " has matching content";
         return text + ", compared " + std::to_string(found.age.us / 1'000'000) + " s ago";
     }
     std::string operator()(const UnknownObservation& seen) const {
-        return "an event of a newer release, type " + std::to_string(seen.tag);
+        return "an event from a newer release, type " + std::to_string(seen.tag);
     }
 };
 
@@ -152,19 +152,20 @@ struct Wanted {
     std::string operator()(const SetAsideData& body) const {
         return "set the data aside as " + body.reason;
     }
-    std::string operator()(const StampVolume&) const { return "stamp the volume"; }
+    std::string operator()(const StampVolume&) const { return "write the nonce to the volume"; }
     std::string operator()(const StartEtcd& body) const {
-        return "start etcd as " + body.name + (body.founding ? ", founding" : "");
+        return "start etcd as " + body.name + (body.founding ? ", in a new cluster" : "");
     }
     std::string operator()(const StopEtcd&) const { return "stop etcd"; }
     std::string operator()(const RebuildEtcd& body) const {
-        return "rebuild epoch " + std::to_string(body.epoch.value) + " from this volume";
+        return "rebuild the cluster as epoch " + std::to_string(body.epoch.value) +
+               " from this volume";
     }
     std::string operator()(const WriteRecord& body) const {
         return "write record revision " + std::to_string(body.record.revision.value);
     }
-    std::string operator()(const AcquireAuthority&) const { return "acquire authority"; }
-    std::string operator()(const ReleaseAuthority&) const { return "release authority"; }
+    std::string operator()(const AcquireAuthority&) const { return "acquire the membership lease"; }
+    std::string operator()(const ReleaseAuthority&) const { return "release the membership lease"; }
     std::string operator()(const ListMembers&) const { return "list members"; }
     std::string operator()(const AddLearner& body) const {
         return "add replica " + ordinal_text(body.ordinal) + " as a learner";
@@ -183,7 +184,7 @@ struct Wanted {
     }
     std::string operator()(const DisarmCorrupt&) const { return "disarm the CORRUPT alarm"; }
     std::string operator()(const Compact& body) const {
-        if (body.at == Revision{}) return "commit an entry that changes nothing";
+        if (body.at == Revision{}) return "commit a no-op entry";
         return "compact up to revision " + std::to_string(body.at.value);
     }
     std::string operator()(const Defragment& body) const {
@@ -194,12 +195,13 @@ struct Wanted {
         return "probe " + std::to_string(body.replicas.size()) + " replicas";
     }
     std::string operator()(const AskPeers& body) const {
-        return "ask " + std::to_string(body.peers.size()) + " agents what they remember";
+        return "ask " + std::to_string(body.peers.size()) +
+               " agents for the log positions they last saw";
     }
     std::string operator()(const RunBackup& body) const {
         return body.wanted ? "run the backup" : "stop the backup";
     }
-    std::string operator()(const WakeAt&) const { return "wake later"; }
+    std::string operator()(const WakeAt&) const { return "set a timer"; }
     std::string operator()(const ExitAgent& body) const { return "exit: " + body.reason; }
 };
 
@@ -210,23 +212,26 @@ const char* because_of_retired(RuleId rule) {
         const char* text;
     };
     constexpr Reason reasons[] = {
-        {RuleId::R01, "examines the volume before anything runs on it (X03 today)"},
+        {RuleId::R01, "examines the volume before etcd starts (now rule X03)"},
         {RuleId::R02,
-         "there is no cluster yet; writes to the record that this volume is empty (X22 today)"},
-        {RuleId::R06, "the volume may be used; claims it with a fresh nonce (X28 today)"},
+         "there is no cluster yet; writes to the record that this volume is empty (now rule X22)"},
+        {RuleId::R06, "the volume is usable; assigns it a new nonce (now rule X28)"},
         {RuleId::R12,
-         "the volume is not the continuation of its identity; sets the data aside (X25 today)"},
-        {RuleId::R14, "there is nothing to continue; asks to be admitted as a learner (X27 today)"},
-        {RuleId::R17, "not desired, or paused; nothing is to run here (X29 today)"},
+         "the volume does not hold its member's latest data; sets the data aside (now rule X25)"},
+        {RuleId::R14, "there is no data to start from; asks to join as a learner (now rule X27)"},
+        {RuleId::R17,
+         "the replica is beyond the desired replica count, or the cluster is paused; etcd stays "
+         "stopped (now rule X29)"},
         {RuleId::R19,
-         "this volume is the survivor of an approved rebuild; rebuilds from it (X10 today)"},
-        {RuleId::R23, "writes to the record how far this volume reaches (X06 today)"},
-        {RuleId::R24, "the agent exits (X05 today)"},
-        {RuleId::R25, "only a person can decide (the rules that park, today)"},
-        {RuleId::R28, "the store lost the record, or went back; puts back the newest (X04 today)"},
+         "a rebuild from this volume is approved; rebuilds the cluster (now rule X10)"},
+        {RuleId::R23, "writes this volume's last log position to the record (now rule X06)"},
+        {RuleId::R24, "the agent exits (now rule X05)"},
+        {RuleId::R25, "manual action is required (now one rule per cause)"},
+        {RuleId::R28,
+         "the cluster record was lost or rolled back; restores the newest version (now rule X04)"},
         {RuleId::R29,
-         "this volume holds more than the rebuild was approved with; takes the order back (X14 "
-         "today)"},
+         "this volume has newer data than the approved rebuild would keep; cancels the rebuild "
+         "(now rule X14)"},
     };
     for (const Reason& reason : reasons)
         if (reason.rule == rule) return reason.text;

@@ -52,7 +52,7 @@ Finding work(std::optional<Ordinal> replica, Instant since, std::string what, st
             since,
             std::move(what),
             std::move(doing),
-            "wait; if it takes long, read the agents' decisions",
+            "wait; if it takes too long, review the agents' decisions",
             {"quorate", "explain"}};
 }
 
@@ -110,23 +110,23 @@ Finding weighed(Finding offer, const VoterVolumes& volumes) {
                   "keeps all data and waits for a quorum",
                   ""};
     if (volumes.intact.size() >= volumes.needed) {
-        found.what += ", but the data of a quorum is intact on " + named(volumes.intact);
-        found.step = "check that etcd stays up and that the replicas reach each other";
+        found.what += ", but enough data for a quorum is intact on " + named(volumes.intact);
+        found.step = "check that etcd stays up and that the replicas can reach each other";
         found.command = verb_for("log", volumes.intact.front());
         return found;
     }
     std::erase_if(left, [&](Ordinal replica) { return replica.value < volumes.desired; });
     if (!left.empty()) {
         found.topic = Topic::quorum;
-        found.what += "; scaled away, but still needed for a quorum: " + named(left);
-        found.step = "scale up until the cluster is steady, and only then down again";
+        found.what += "; scaled down, but still needed for a quorum: " + named(left);
+        found.step = "scale up, and wait until the cluster is steady before scaling down again";
         found.command = {"quorate", "scale",
                          to_string(std::max_element(left.begin(), left.end())->value + 1)};
         return found;
     }
     found.what += ", and there is no report from " + named(volumes.silent);
     found.step = "start or reconnect " + named(volumes.silent) +
-                 "; `quorate recover plan` is only for volumes that are lost for good";
+                 "; use `quorate recover plan` only if the volumes are permanently lost";
     return found;
 }
 
@@ -135,8 +135,8 @@ std::string catching_up(const Facts& facts) {
     LogIndex goal = applied;
     for (const auto& [ordinal, probe] : facts.probes)
         goal = std::max(goal, probe.status.index);
-    return "promotes it when it has caught up: at entry " + to_string(applied.value) + " of " +
-           to_string(goal.value);
+    return "promotes the learner once it has caught up: at entry " + to_string(applied.value) +
+           " of " + to_string(goal.value);
 }
 
 std::optional<Finding> of_own_etcd(const State& state) {
@@ -155,17 +155,17 @@ std::optional<Finding> of_own_etcd(const State& state) {
         // A process that is killed has no time to log why.
         if (exit.exit_class == ExitClass::killed) exit.last_line.clear();
         return trouble(explain(Observation{EtcdExited{exit}}),
-                       "starts etcd again, attempt " + to_string(state.process.failures));
+                       "restarts etcd, attempt " + to_string(state.process.failures));
     }
     if (!facts.etcd_running)
-        return work(self, quiet_since(facts, self), "etcd does not run",
-                    wants_etcd(state) ? "starts it" : "checks the volume first");
+        return work(self, quiet_since(facts, self), "etcd is not running",
+                    wants_etcd(state) ? "starts etcd" : "checks the volume first");
     if (own.learner) return work(self, {}, "its member is a learner", catching_up(facts));
     if (own.serves)
         return work(self, {}, "its content may differ from that of the other members",
-                    "compares the members and replaces one that differs");
+                    "compares the members' content and replaces any member that differs");
     if (!own.answers) {
-        Finding found = trouble("etcd runs but does not answer", "waits for it");
+        Finding found = trouble("etcd is running but does not answer", "waits for the agent");
         // An etcd that starts answers only once it has found a quorum.
         if (!some_member_serves(facts)) found.topic = Topic::member;
         return found;
@@ -173,7 +173,7 @@ std::optional<Finding> of_own_etcd(const State& state) {
     // Without a quorum no member serves, and that has a finding of its own.
     if (!some_member_serves(facts)) return std::nullopt;
     return trouble("etcd answers, but linearizable reads do not complete",
-                   "waits for it to reach the leader");
+                   "waits for etcd to reach the leader");
 }
 
 std::optional<Finding> of_own_replica(const State& state) {
@@ -185,14 +185,15 @@ std::optional<Finding> of_own_replica(const State& state) {
                     doing);
     };
     if (departing(facts))
-        return work(self, {}, "it is no longer desired", "removes its member and stops it");
+        return work(self, {}, "the replica is being scaled down",
+                    "removes the member and stops etcd");
     if (!facts.etcd_running && (!facts.record_known || !facts.desired || facts.record_unwritten))
         return Finding{Topic::replica,
                        self,
                        quiet_since(facts, self),
                        "its agent cannot read or write the cluster record",
                        "tries again",
-                       "check its access to the API server or to the cluster's directory",
+                       "check the agent's access to the API server or to the cluster directory",
                        verb_for("explain", self)};
     if (state.cluster.phase == ClusterPhase::parked && !facts.etcd_running && facts.disk &&
         facts.disk->last == LogPosition{})
@@ -200,31 +201,32 @@ std::optional<Finding> of_own_replica(const State& state) {
                        self,
                        quiet_since(facts, self),
                        "its volume holds no data",
-                       "adds it as a learner when a quorum serves",
-                       "if its volume is only not mounted, mount it"};
+                       "adds the replica as a learner once the cluster has a quorum",
+                       "check that the volume is mounted"};
     switch (state.replica.phase) {
         case ReplicaPhase::examining:
         case ReplicaPhase::claiming:
             if (state.process.failures > 0) return of_own_etcd(state);
-            return busy("it does not serve yet", "checks its volume before etcd starts");
+            return busy("etcd is not serving yet", "checks the volume before starting etcd");
         case ReplicaPhase::gathering:
             return busy("there is no cluster yet",
-                        "founds one when the replicas have reported empty volumes");
+                        "creates the cluster once the replicas have reported empty volumes");
         case ReplicaPhase::serving:
             return of_own_etcd(state);
         case ReplicaPhase::setting_aside:
             return busy("its data cannot be used", "sets the data aside");
         case ReplicaPhase::awaiting_admission:
-            return busy("it has no data", some_member_serves(facts)
-                                              ? "adds it as a learner, one replica at a time"
-                                              : "adds it as a learner when a quorum serves");
+            return busy("the replica has no data",
+                        some_member_serves(facts)
+                            ? "adds the replica as a learner (replicas join one at a time)"
+                            : "adds the replica as a learner once the cluster has a quorum");
         case ReplicaPhase::idle:
-            return busy("etcd is stopped", "starts it when the pause or the rebuild is over");
+            return busy("etcd is stopped", "starts etcd once the cluster is resumed or rebuilt");
         case ReplicaPhase::leaving:
-            return busy("its agent was asked to stop", "keeps its data");
+            return busy("its agent was asked to stop", "keeps the replica's data");
         case ReplicaPhase::rebuilding:
-            return busy("the cluster is rebuilt from its volume",
-                        "step 2 of 3: makes it the only member; then the others join");
+            return busy("the cluster is being rebuilt from this replica's volume",
+                        "step 2 of 3: makes this replica the only member; then the others join");
         case ReplicaPhase::parked:
             break;
     }
@@ -239,28 +241,32 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        {},
                        member.since,
                        "member " + hex(id) + " belongs to no replica",
-                       "removes it if it is a learner or never starts",
-                       "remove it unless you need it",
+                       "removes the member if it is a learner or never starts",
+                       "remove the member unless you need it",
                        {"etcdctl", "member", "remove", hex(id)}};
     if (replica == facts.settings.self) return std::nullopt;
     if (member.phase == MemberPhase::failed)
         return Finding{Topic::member,
                        replica,
                        member.since,
-                       "its member is lost, or was silent for too long",
-                       "replaces it as soon as the quorum allows",
+                       "its member is lost, or was unresponsive for too long",
+                       "replaces the member as soon as that is safe for the quorum",
                        "wait, or bring the replica back",
                        {"quorate", "explain"}};
     if (member.phase != MemberPhase::suspect) return std::nullopt;
     if (last_answer(facts, replica).unresolved)
-        return Finding{Topic::member,      replica,  member.since, "its name does not resolve",
-                       "keeps its member", "fix DNS"};
+        return Finding{Topic::member,
+                       replica,
+                       member.since,
+                       "its name does not resolve",
+                       "does not replace the member",
+                       "fix DNS"};
     return Finding{Topic::member,
                    replica,
                    member.since,
-                   "its member does not serve, as seen from " + named({facts.settings.self}),
-                   "replaces it after " + to_string(silence_limit(facts, replica).us / 1'000'000) +
-                       " s of silence",
+                   "its member is not serving, as seen from " + named({facts.settings.self}),
+                   "replaces the member after " +
+                       to_string(silence_limit(facts, replica).us / 1'000'000) + " s of downtime",
                    "wait, or look for the cause in etcd's log",
                    verb_for("log", replica)};
 }
@@ -273,17 +279,17 @@ std::optional<Finding> of_space(const State& state) {
     };
     switch (space.phase) {
         case SpacePhase::wanting:
-            return full("makes room as soon as all members serve");
+            return full("frees space as soon as all members are serving");
         case SpacePhase::compacting:
-            return full("makes room: compacts the history");
+            return full("frees space: compacts the history");
         case SpacePhase::defragmenting: {
             const std::size_t all = state.members.size();
-            return full("makes room: defragments member " +
+            return full("frees space: defragments member " +
                         to_string(std::min(space.defragmented.size() + 1, all)) + " of " +
                         to_string(all));
         }
         case SpacePhase::disarming:
-            return full("has made room and disarms the alarm");
+            return full("has freed space and is disarming the alarm");
         case SpacePhase::enough:
         case SpacePhase::parked:
             break;
@@ -296,7 +302,8 @@ std::optional<Finding> of_cluster(const State& state) {
     if (!facts.record || !is_founded(*facts.record) || state.cluster.phase == ClusterPhase::parked)
         return std::nullopt;
     if (const auto& order = facts.record->rebuild)
-        return work(order->survivor, state.cluster.since, "the cluster is rebuilt from its volume",
+        return work(order->survivor, state.cluster.since,
+                    "the cluster is being rebuilt from this replica's volume",
                     "step 1 of 3: stops the old members");
     if (!some_member_serves(facts))
         return Finding{Topic::outage,
@@ -304,13 +311,14 @@ std::optional<Finding> of_cluster(const State& state) {
                        facts.none_serves_since.value_or(Instant{}),
                        "no serving member can be reached",
                        "keeps all data and waits for a quorum",
-                       "check that the replicas run and reach each other",
+                       "check that the replicas are running and can reach each other",
                        verb_for("log", facts.settings.self)};
     const ChangeState& change = state.change;
     if (change.phase == ChangePhase::idle || change.ordinal == no_replica) return std::nullopt;
     return work(change.ordinal, change.since, "its membership is changing",
-                change.phase < ChangePhase::adding ? "removes its member"
-                                                   : "adds it as a learner and promotes it");
+                change.phase < ChangePhase::adding
+                    ? "removes the replica's member"
+                    : "adds the replica as a learner and promotes it");
 }
 
 bool is_about_quorum(const Finding& one) {
@@ -418,8 +426,10 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
                 add(one);
             else if (serving && is_about_quorum(one))
                 add({Topic::replica, diagnosis.self, one.since,
-                     "it is cut off: other members serve, but its agent reaches none of them",
-                     "serves without it", "check its network, DNS and certificates",
+                     "the replica is cut off: other members are serving, but its agent cannot "
+                     "reach them",
+                     "keeps serving without this replica",
+                     "check the replica's network, DNS and certificates",
                      verb_for("log", diagnosis.self)});
     }
     for (const Diagnosis& diagnosis : all)
@@ -427,13 +437,12 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
             if (!is_about_quorum(one)) add(one);
     for (const Ordinal replica : expected)
         if (!has(answering, replica))
-            findings.push_back(
-                {Topic::agent,
-                 replica,
-                 {},
-                 "its agent does not answer",
-                 "waits for it",
-                 "if it does not come back, look for the cause in that agent's log"});
+            findings.push_back({Topic::agent,
+                                replica,
+                                {},
+                                "its agent does not answer",
+                                "waits for the agent",
+                                "if the agent does not come back, look for the cause in its log"});
     if (!serving)
         if (auto one = of_quorum(all, answering)) findings.push_back(std::move(*one));
     return by_topic(std::move(findings));

@@ -29,8 +29,9 @@ class Check {
         if (!remembered) return;
         ++counts_.claims;
         if (state_.facts.disk->last < remembered->what.position)
-            found("S5", "a volume is claimed that ends before what replica " +
-                            std::to_string(remembered->by.value) + " remembers of it");
+            found("S5",
+                  "the log on a volume accepted for use ends before the position that replica " +
+                      std::to_string(remembered->by.value) + " last saw");
     }
 
     void one_change_at_a_time() {
@@ -65,7 +66,7 @@ class Check {
         }
         if (voter && !removal_keeps_quorum(voters, live_others))
             found("S1", "removal of " + hex(remove.member_id) + " leaves " +
-                            std::to_string(live_others) + " live of " + std::to_string(voters) +
+                            std::to_string(live_others) + " live out of " + std::to_string(voters) +
                             " voters");
     }
 
@@ -82,7 +83,7 @@ class Check {
     void authority(Fence fence, const char* what) {
         ++counts_.changes;
         if (fence.value == 0 || state_.authority.phase != AuthorityPhase::holding)
-            found("S11", std::string("membership is changed without authority: ") + what);
+            found("S11", std::string("membership is changed without the lease: ") + what);
     }
 
     // Skips content and others, which `step` has checked before it issued the command. The facts

@@ -44,7 +44,7 @@ std::vector<Parked> parked_causes(const State& state) {
     }
     if (state.replica.phase == ReplicaPhase::rebuilding && !state.replica.reason.empty())
         causes.push_back({ParkedBy::rebuild, self, state.replica.reason,
-                          "remove the cause; the rebuild is retried automatically"});
+                          "fix the cause; the rebuild is retried automatically"});
     if (is_unread(state))
         causes.push_back({ParkedBy::volume, self, why_unread(state), unread_disk_step});
     // The members go on serving, but no agent changes the membership.
@@ -54,7 +54,7 @@ std::vector<Parked> parked_causes(const State& state) {
                           unreadable_record_step});
     if (!facts.unknown_event.empty())
         causes.push_back({ParkedBy::release, self,
-                          "this agent stopped deciding: " + facts.unknown_event,
+                          "this agent stopped making decisions: " + facts.unknown_event,
                           unknown_event_step});
     return causes;
 }

@@ -42,7 +42,7 @@ class Stepping {
             if (!moved) return;
         }
         // Two rules undo each other: the agent stops acting instead of spinning (S21).
-        halt("rules do not come to rest");
+        halt("the rules are stuck in a loop");
         park();
     }
 
@@ -217,7 +217,7 @@ class Stepping {
     void park() {
         state_.replica.phase = ReplicaPhase::parked;
         state_.replica.reason = state_.facts.unknown_event;
-        state_.replica.next_step = "report this with the journal";
+        state_.replica.next_step = "report a bug and attach the journal";
     }
 
     State& state_;

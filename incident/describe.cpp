@@ -90,7 +90,8 @@ std::string fault_observed(const State& before, const Observation& seen) {
         record != nullptr && !record->unreadable.empty() && facts.record_unreadable.empty())
         return named(facts.settings.self) + " could not read the cluster record";
     if (std::holds_alternative<AgentStarted>(seen) && before.seq != EventSeq{} && !before.exiting)
-        return "the agent of " + named(facts.settings.self) + " restarted without a clean stop";
+        return "the agent of " + named(facts.settings.self) +
+               " restarted after an unclean shutdown";
     return {};
 }
 

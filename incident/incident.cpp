@@ -112,7 +112,7 @@ void add_dropouts(const Lane& lane, std::vector<Entry>& entries) {
                            Kind::fault,
                            named(lane.replica) + what,
                            {},
-                           "no agent saw it serve for the next " + lasting(to - from)});
+                           "no agent saw the replica serving for the next " + lasting(to - from)});
     }
 }
 

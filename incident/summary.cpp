@@ -34,7 +34,7 @@ std::string scope_sentence(const Incident& incident) {
                                : " UTC") +
            ", based on " + counted(incident.events, "journal event") + " of " +
            named(incident.journals) +
-           (missing.empty() ? "" : "; what " + named(missing) + " saw and did is unknown") + ".";
+           (missing.empty() ? "" : "; events on " + named(missing) + " are unknown") + ".";
 }
 
 // Names the first fault, and of the others those that say most.
@@ -88,7 +88,7 @@ std::string quorum_sentence(const Incident& incident) {
         text = "Quorum may have been lost";
     if (!during(Quorum::unseen).empty())
         text += "; no reachable member served " + during(Quorum::unseen) +
-                ", and whether the unreachable ones did is unknown";
+                ", but the unreachable members may have been serving";
     if (!during(Quorum::stopped).empty())
         text += "; the cluster was stopped on request " + during(Quorum::stopped);
     if (!during(Quorum::unknown).empty())
@@ -157,8 +157,9 @@ std::string end_sentence(const Incident& incident) {
 
 std::array<std::string, 5> summary_of(const Incident& incident) {
     if (incident.events == 0)
-        return {"There are no journal events of " + incident.name + ".", "Faults are unknown.",
-                "The state of the quorum is unknown.", "What Quorate did is unknown.",
+        return {"There are no journal events for " + incident.name + ".",
+                "It is not known whether any faults occurred.",
+                "The state of the quorum is unknown.", "Quorate's actions are unknown.",
                 "The state of the replicas is unknown."};
     return {scope_sentence(incident), faults_sentence(incident), quorum_sentence(incident),
             deeds_sentence(incident), end_sentence(incident)};

@@ -46,7 +46,7 @@ std::string first_difference(std::string_view expected, std::string_view got) {
     const auto [at, unused] =
         std::mismatch(expected.begin(), expected.end(), got.begin(), got.end());
     return " (" + std::to_string(expected.size()) + " and " + std::to_string(got.size()) +
-           " bytes, different from byte " + std::to_string(at - expected.begin()) + ")";
+           " bytes, first difference at byte " + std::to_string(at - expected.begin()) + ")";
 }
 
 class Fold {
@@ -64,15 +64,15 @@ class Fold {
         }
         state_ = std::move(std::get<State>(decoded));
         if (state_.seq != snapshot->at)
-            diverge(snapshot->at, "the snapshot belongs to another event", numbered(snapshot->at),
-                    numbered(state_.seq));
+            diverge(snapshot->at, "the snapshot was taken at a different event",
+                    numbered(snapshot->at), numbered(state_.seq));
     }
 
     void add(EventSeq seq, std::string_view payload) {
         if (verdict_.divergence) return;
         const EventSeq due{state_.seq.value + 1};
         if (seq != due) {
-            diverge(due, "the record is missing or out of place", numbered(due), numbered(seq));
+            diverge(due, "the record is missing or out of order", numbered(due), numbered(seq));
             return;
         }
         const auto entry = wire::view_entry(payload);
@@ -105,7 +105,7 @@ class Fold {
         auto decoded = wire::decode_state(bytes);
         const auto* state = std::get_if<State>(&decoded);
         if (state == nullptr || state->seq.value + 1 != due.value) {
-            diverge(due, "the state that was taken over cannot be used",
+            diverge(due, "the state inherited from the previous release cannot be used",
                     "the state before " + numbered(due),
                     state == nullptr ? std::get<WireError>(decoded).what : numbered(state->seq));
             return false;
@@ -123,7 +123,8 @@ class Fold {
         }
         const Event& event = std::get<Event>(decoded);
         if (event.seq != due) {
-            diverge(due, "the record holds another event", numbered(due), numbered(event.seq));
+            diverge(due, "the record contains a different event", numbered(due),
+                    numbered(event.seq));
             return;
         }
         if (is_of_another_release())
@@ -225,7 +226,7 @@ std::string explain(const Verdict& verdict) {
         text += "; " + numbered(divergence.at) + " does not: " + divergence.what +
                 "\n  journal: " + divergence.expected + "\n  now:     " + divergence.got;
     }
-    if (!verdict.unreadable.empty()) text += "; then: " + verdict.unreadable;
+    if (!verdict.unreadable.empty()) text += "; reading stopped: " + verdict.unreadable;
     return text;
 }
 

@@ -71,7 +71,7 @@ std::string Timeline::add(EventSeq seq, std::string_view entry) {
     if (const auto* error = std::get_if<wire::WireError>(&decision)) return unreadable(seq, *error);
     std::string text;
     if (!record.release.empty() && record.release != release_)
-        text = "release " + record.release + " writes from here on\n";
+        text = "release " + record.release + " wrote the following events\n";
     if (!record.release.empty()) release_ = record.release;
     return text + add(std::get<Event>(event), std::get<Decision>(decision));
 }
@@ -83,7 +83,7 @@ std::string render(const Source& source) {
     Timeline timeline;
     const std::string error = source.for_each(
         [&](EventSeq seq, std::string_view entry) { text += timeline.add(seq, entry); });
-    if (!error.empty()) text += "then: " + error + "\n";
+    if (!error.empty()) text += "reading stopped: " + error + "\n";
     return text;
 }
 

@@ -55,9 +55,9 @@ Result<int> connect_to(const std::filesystem::path& socket) {
     }
     if (is_believed(peer.uid, socket)) return fd;
     ::close(fd);
-    return refused("a program of user " + std::to_string(peer.uid) +
-                       " answers there and not an agent of this user; remove the socket, or ask as "
-                       "that user",
+    return refused("a process owned by user " + std::to_string(peer.uid) +
+                       " listens on this socket, not one of your agents; remove the socket, or run "
+                       "the command as that user",
                    socket);
 }
 

@@ -74,7 +74,7 @@ class Service final : public Agent::Service {
         std::unique_lock lock(mutex_);
         if (followers_.size() >= followers_max)
             return {grpc::StatusCode::RESOURCE_EXHAUSTED,
-                    std::to_string(followers_max) + " live views are open already; close one"};
+                    std::to_string(followers_max) + " live views are already open; close one"};
         followers_.push_back(&self);
         lock.unlock();
         writer->SendInitialMetadata();
@@ -163,7 +163,7 @@ class Service final : public Agent::Service {
     }
 
     static grpc::Status missing() {
-        return {grpc::StatusCode::UNIMPLEMENTED, "this agent cannot answer that"};
+        return {grpc::StatusCode::UNIMPLEMENTED, "this agent does not support this request"};
     }
 
     Handlers handlers_;
@@ -194,12 +194,11 @@ Result<void> make_room(const std::filesystem::path& socket) {
     std::error_code error;
     std::filesystem::create_directories(socket.parent_path(), error);
     if (error)
-        return unavailable("the directory cannot be made: " + error.message(),
-                           socket.parent_path());
+        return unavailable("cannot create the directory: " + error.message(), socket.parent_path());
     if (a_server_listens(socket))
-        return refused("another agent answers there; stop it first", socket);
+        return refused("another agent is listening on this socket; stop it first", socket);
     if (::unlink(socket.c_str()) != 0 && errno != ENOENT)
-        return unavailable("a stale socket cannot be removed: " + error_text(errno), socket);
+        return unavailable("cannot remove the stale socket: " + error_text(errno), socket);
     return {};
 }
 
@@ -229,9 +228,9 @@ Result<std::unique_ptr<Server>> Server::start(const std::filesystem::path& socke
     builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MAX_POLLERS, 1);
     builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::CQ_TIMEOUT_MSEC, 60'000);
     running->server = builder.BuildAndStart();
-    if (!running->server) return unavailable("the API cannot listen", socket);
+    if (!running->server) return unavailable("cannot listen for API requests", socket);
     if (::chmod(socket.c_str(), 0600) != 0)
-        return unavailable("the socket's mode cannot be set: " + error_text(errno), socket);
+        return unavailable("cannot set the socket's permissions: " + error_text(errno), socket);
     return std::unique_ptr<Server>(new Server(std::move(running)));
 }
 

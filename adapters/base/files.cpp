@@ -28,7 +28,9 @@ fs::path parent_of(const fs::path& path) {
 
 Result<void> sync_changed(const fs::path& directory) {
     auto synced = sync(directory);
-    if (!synced) return unknown("it may not be durable: " + synced.error().what, directory);
+    if (!synced)
+        return unknown("the change may not have reached the disk: " + synced.error().what,
+                       directory);
     return synced;
 }
 
@@ -57,8 +59,9 @@ fs::path disk_of(const fs::path& path) {
 
 tl::unexpected<Failure> failed(std::string_view doing, int error, const fs::path& path) {
     if (error == ENOSPC)
-        return unavailable(std::string(no_space) + disk_of(path).string() + "; free some there",
-                           path.string());
+        return unavailable(
+            std::string(no_space) + disk_of(path).string() + "; free up space on that disk",
+            path.string());
     std::string what = "cannot " + std::string(doing) + ": " +
                        std::error_code(error, std::generic_category()).message();
     if (says_damage(error)) return refused(std::move(what), path.string());
@@ -75,7 +78,7 @@ Result<void> check_room(const fs::path& path, std::uint64_t bytes) {
     const auto in_mib = [](std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; };
     return unavailable(std::string(no_space) + disk.string() + ": " +
                            in_mib(bytes + (1 << 20) - 1) + " are needed and " +
-                           in_mib(space.available) + " are free; free some there",
+                           in_mib(space.available) + " are free; free up space on that disk",
                        path.string());
 }
 

@@ -113,7 +113,8 @@ Result<fs::path> move_content(const WorkDirectory& directory, std::vector<std::s
             fs::remove(*to, ignored);
             return tl::unexpected(moved.error());
         }
-        if (!moved) return unknown("not all was moved: " + moved.error().what, moved.error().where);
+        if (!moved)
+            return unknown("some files were not moved: " + moved.error().what, moved.error().where);
         any_moved = true;
     }
     return to;
@@ -125,8 +126,9 @@ fs::path folder_inside(const WorkDirectory& directory) { return directory.path /
 
 Result<fs::path> set_aside(const WorkDirectory& directory, const std::string& reason, Instant at) {
     if (!is_word(reason) || reason.size() > reason_size_max)
-        return refused("a reason is 1 to 64 of a-z, 0-9, - and _, not \"" + reason + "\"",
-                       directory.path.string());
+        return refused(
+            "the reason must be 1 to 64 characters from a-z, 0-9, - and _, not \"" + reason + "\"",
+            directory.path.string());
     std::error_code error;
     if (fs::is_regular_file(directory.path, error)) return move_whole(directory, reason, at);
     auto names = names_in(directory.path);

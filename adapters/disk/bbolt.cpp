@@ -245,32 +245,32 @@ class Walk {
         const Page page(*image, id * meta_.page_size);
         if (page.flags() == branch_page) return walk_branch(id, page, bucket, depth);
         if (page.flags() == leaf_page) return walk_leaf(id, page, bucket, depth);
-        return damaged(id, "is neither branch nor leaf");
+        return damaged(id, "is neither a branch page nor a leaf page");
     }
 
     // Valid until the next page of this depth is read. The number of pages that belong to this one
     // is in it; most are as long as the one before.
     Result<std::string_view> read_page(std::uint64_t id, std::size_t depth) {
         if (id < 2 || id >= seen_.size()) return damaged(id, "lies beyond the end of the file");
-        if (seen_[id]) return damaged(id, "is reached twice");
+        if (seen_[id]) return damaged(id, "is referenced twice");
         seen_[id] = true;
         std::string& image = images_[depth];
         image.resize(std::max<std::size_t>(image.size(), meta_.page_size));
         const auto got = file_.read_at(id * meta_.page_size, image);
         if (!got) return tl::unexpected(got.error());
-        if (*got < meta_.page_size) return damaged(id, "is cut off by the end of the file");
-        if (load_le64(image) != id) return damaged(id, "holds another page");
+        if (*got < meta_.page_size) return damaged(id, "extends past the end of the file");
+        if (load_le64(image) != id) return damaged(id, "has the wrong page ID");
         const std::uint64_t size =
             (std::uint64_t{load_le32(std::string_view(image).substr(12))} + 1) * meta_.page_size;
-        if (size > page_span_max) return damaged(id, "claims an impossible size");
+        if (size > page_span_max) return damaged(id, "has an invalid size");
         if (id * meta_.page_size + size > file_.size()) {
-            return damaged(id, "is cut off by the end of the file");
+            return damaged(id, "extends past the end of the file");
         }
         // No other page may overlap the overflow pages, or a sparse file would be read again and
         // again.
         for (std::uint64_t next = id + 1; next < id + size / meta_.page_size; ++next) {
             if (next >= seen_.size() || seen_[next])
-                return damaged(id, "lies upon page " + std::to_string(next));
+                return damaged(id, "overlaps page " + std::to_string(next));
             seen_[next] = true;
         }
         image.resize(size);
@@ -284,7 +284,7 @@ class Walk {
         const std::span<char> rest = std::span(image).subspan(done);
         auto got = file_.read_at(id * meta_.page_size + done, rest);
         if (!got) return tl::unexpected(got.error());
-        if (*got < rest.size()) return damaged(id, "is cut off by the end of the file");
+        if (*got < rest.size()) return damaged(id, "extends past the end of the file");
         return {};
     }
 
@@ -292,7 +292,7 @@ class Walk {
         if (page.count() == 0) return damaged(id, "is a branch without children");
         for (std::size_t i = 0; i < page.count(); ++i) {
             const auto element = page.branch_element(i);
-            if (!element) return damaged(id, "has an element that points out of it");
+            if (!element) return damaged(id, "has an element that points outside the page");
             if (auto walked = walk_page(element->child, bucket, depth + 1); !walked) return walked;
         }
         return {};
@@ -301,7 +301,7 @@ class Walk {
     Result<void> walk_leaf(std::uint64_t id, const Page& page, Bucket& bucket, int depth) {
         for (std::size_t i = 0; i < page.count(); ++i) {
             const auto element = page.leaf_element(i);
-            if (!element) return damaged(id, "has an element that points out of it");
+            if (!element) return damaged(id, "has an element that points outside the page");
             if (bucket.last_key && *bucket.last_key >= element->key) {
                 return damaged(id, "has keys out of order");
             }
@@ -311,7 +311,7 @@ class Walk {
                 return damaged(id, "has more elements than the file has room for");
             if (element->flags == bucket_element) {
                 if (bucket.kind != Bucket::Kind::top)
-                    return damaged(id, "has a bucket in a bucket, which etcd never makes");
+                    return damaged(id, "has a nested bucket, which etcd never creates");
                 if (auto walked = walk_bucket(id, page, *element, depth); !walked) return walked;
             } else if (bucket.kind == Bucket::Kind::named) {
                 see_({bucket.name, element->key, element->value, page.offset_of(element->value)});
@@ -335,7 +335,7 @@ class Walk {
         const std::string_view image = element.value.substr(bucket_header_size);
         const Page page(image, parent.offset_of(image));
         if (depth > depth_max || image.size() < page_header_size || page.flags() != leaf_page) {
-            return damaged(id, "has a malformed small bucket");
+            return damaged(id, "has a malformed inline bucket");
         }
         return walk_leaf(id, page, bucket, depth + 1);
     }
@@ -364,7 +364,7 @@ Result<OpenDb> open_db(const fs::path& path) {
     auto meta = read_metas(*file);
     if (!meta) return tl::unexpected(meta.error());
     if (!plausible(meta->page_size))
-        return refused("the db is damaged: impossible page size", path.string());
+        return refused("the db is damaged: invalid page size", path.string());
     return OpenDb{std::move(*file), *meta};
 }
 

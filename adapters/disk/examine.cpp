@@ -93,11 +93,11 @@ void fill_from_wal(const WalFacts& wal, const Start& start, DiskReport& report) 
 std::string fault_of_log(const WalFacts& wal, const Start& start, const DiskReport& report) {
     if (start.newest_record.value != 0 && start.snapshot.index.value == 0) {
         return "the WAL has a snapshot at index " + number(start.newest_record) +
-               " and no .snap file backs it";
+               ", but there is no matching .snap file";
     }
     if (wal.first_index.value > start.snapshot.index.value + 1) {
         return "the log begins at index " + number(wal.first_index) +
-               " and the newest usable snapshot is of index " + number(start.snapshot.index);
+               ", but the newest usable snapshot is at index " + number(start.snapshot.index);
     }
     // raft.go loadState panics
     if (wal.commit > report.last.index) {
@@ -128,12 +128,12 @@ Result<std::optional<DbFacts>> read_db_to_open(const Paths& paths, LogIndex snap
 std::string fault_of_pair(const DbFacts& db, const WalFacts& wal, const DiskReport& report) {
     if (db.consistent_index > report.last.index) {
         return "phantom: the db has applied index " + number(db.consistent_index) +
-               " and the WAL ends at " + number(report.last.index) +
-               "; etcd would serve old data and drop writes";
+               ", but the WAL ends at " + number(report.last.index) +
+               "; etcd would serve stale data and drop writes";
     }
     if (db.consistent_index < report.snapshot_index) {
         return "the db has applied index " + number(db.consistent_index) +
-               " only, the snapshot is of index " + number(report.snapshot_index) +
+               ", but the snapshot is at index " + number(report.snapshot_index) +
                " and its .snap.db is missing; etcd would panic";
     }
     // A store begins at revision 1, and each write raises it by one at most. If a log from index 1
@@ -141,9 +141,9 @@ std::string fault_of_pair(const DbFacts& db, const WalFacts& wal, const DiskRepo
     // still replay only that log.
     const std::uint64_t revision = static_cast<std::uint64_t>(db.revision.value);
     if (report.snapshot_index.value == 0 && revision > wal.writes + 1) {
-        return "the db is at revision " + std::to_string(revision) + " and the log holds " +
+        return "the db is at revision " + std::to_string(revision) + ", but the log holds only " +
                std::to_string(wal.writes) +
-               " writes without a snapshot before them; members that join would stay empty";
+               " writes and no earlier snapshot; new members would not receive the data";
     }
     return {};
 }
@@ -151,7 +151,7 @@ std::string fault_of_pair(const DbFacts& db, const WalFacts& wal, const DiskRepo
 // Why etcd cannot start without the db; empty when it can build the db from the log.
 std::string fault_of_no_db(const DiskReport& report) {
     if (report.snapshot_index.value == 0) return {};
-    return "the db is missing and so is the .snap.db of the snapshot of index " +
+    return "the db is missing, and so is the .snap.db file for the snapshot at index " +
            number(report.snapshot_index) + "; etcd would panic";
 }
 
@@ -222,7 +222,7 @@ Result<void> look_for_orphans(const Paths& paths, DiskReport& report) {
     if (!names) return tl::unexpected(names.error());
     for (const std::string& name : *names) {
         if (fs::path(name).extension() != ".snap") continue;
-        mark_unreadable(report, "there are snapshots, and neither WAL nor db (" +
+        mark_unreadable(report, "snapshots exist, but the WAL and the db are missing (" +
                                     (paths.snap / name).string() + ")");
     }
     return {};
@@ -286,7 +286,7 @@ Result<void> refuse_broken_link(const fs::path& data_directory) {
     std::error_code error;
     if (!fs::is_symlink(data_directory, error) || fs::exists(data_directory, error)) return {};
     return unavailable("links to " + fs::read_symlink(data_directory, error).string() +
-                           ", which is not there; mount that disk, or remove the link",
+                           ", which does not exist; mount that disk, or remove the link",
                        data_directory.string());
 }
 
@@ -317,7 +317,7 @@ Result<bool> db_in_use(const fs::path& data_directory) {
     // Shared, and held for a moment only: if etcd starts just now, bbolt tries again after 50 ms.
     const int descriptor = db->descriptor();
     const bool held = ::flock(descriptor, LOCK_SH | LOCK_NB) != 0;
-    if (held && errno != EWOULDBLOCK) return failed("try the lock", errno, path);
+    if (held && errno != EWOULDBLOCK) return failed("test the file lock", errno, path);
     if (!held) ::flock(descriptor, LOCK_UN);
     return held;
 }

@@ -49,8 +49,9 @@ auto guarded(const std::filesystem::path& where, Call call) -> decltype(call()) 
     try {
         return call();
     } catch (const std::exception& problem) {
-        return unavailable(std::string("the disk adapter gave up: ") + problem.what(),
-                           where.string());
+        return unavailable(
+            std::string("unexpected error while accessing the disk: ") + problem.what(),
+            where.string());
     }
 }
 

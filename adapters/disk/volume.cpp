@@ -35,7 +35,7 @@ Result<void> refuse_in_use(const fs::path& data_directory) {
     auto in_use = db_in_use(data_directory);
     if (!in_use) return tl::unexpected(in_use.error());
     if (*in_use) {
-        return refused("the data directory is in use; stop the etcd that runs on it",
+        return refused("the data directory is in use; stop the etcd process that uses it",
                        data_directory.string());
     }
     return {};
@@ -62,9 +62,10 @@ Result<void> refuse_mounts_in_data(const Volume& volume) {
 Result<void> stamp_identity(const Volume& volume, const VolumeIdentity& identity) {
     const fs::path path = volume.root / "identity";
     if (!valid_lineage(identity.lineage)) {
-        return refused("a lineage is 1 to 64 letters, digits and dashes, not \"" +
-                           identity.lineage.value + "\"",
-                       path.string());
+        return refused(
+            "a lineage (unique cluster ID) must be 1 to 64 letters, digits and dashes, not \"" +
+                identity.lineage.value + "\"",
+            path.string());
     }
     if (auto made = make_directory(volume.root); !made) return made;
     return replace_file(path, identity_text(identity));
@@ -253,7 +254,7 @@ Result<void> refuse_without_room(const fs::path& data, const fs::path& directory
     const fs::space_info space = fs::space(directory, error);
     if (error) return failed("check the free space on", error.value(), directory);
     if (space.available >= *used * 2) return {};
-    return refused(std::to_string(*used >> 20) + " MiB are to be copied, and " +
+    return refused(std::to_string(*used >> 20) + " MiB must be copied, but only " +
                        std::to_string(space.available >> 20) + " MiB are free",
                    directory.string());
 }
@@ -323,10 +324,10 @@ Result<void> refuse_unfit(const fs::path& prepared) {
 Result<void> adopt_prepared(const Volume& volume, const fs::path& prepared) {
     const fs::path data_directory = data_directory_of(volume);
     const fs::path data = data_of(volume);
-    if (present(data)) return refused("there is data already; set it aside first", data.string());
+    if (present(data)) return refused("already contains data; set it aside first", data.string());
     if (auto made = make_directory(data_directory); !made) return made;
     if (!on_one_mount(data_directory, prepared))
-        return refused("prepared on another file system than " + data_directory.string(),
+        return refused("is not on the same file system as " + data_directory.string(),
                        prepared.string());
     if (auto fit = refuse_unfit(prepared); !fit) return fit;
     if (auto synced = sync_tree(prepared); !synced) return synced;

@@ -107,7 +107,7 @@ class Segment {
         if (length == 0) return Next::end;  // preallocated space
         const std::uint64_t size = length & 0x00FF'FFFF'FFFF'FFFF;
         const std::uint64_t padding = length >> 63 != 0 ? length >> 56 & 7 : 0;
-        if (size > record_size_max) return refused("a record of impossible length", place());
+        if (size > record_size_max) return refused("a WAL record has an invalid length", place());
         auto body = take(size + padding);
         if (!body) return tl::unexpected(body.error());
         if (body->size() < size + padding) return Next::torn;
@@ -353,7 +353,7 @@ Result<void> add_segment(Segment& segment, Place place, Folder& folder) {
         if (*next == Segment::Next::end) return {};
         if (*next == Segment::Next::torn) {
             if (place == Place::before_the_last) {
-                return refused("the WAL is damaged: a record is cut short", segment.place());
+                return refused("the WAL is damaged: a record is truncated", segment.place());
             }
             folder.tear(segment.place());
             return {};
@@ -404,7 +404,7 @@ Result<WalFacts> read_wal(const fs::path& directory) {
         folder.end(name, segment->offset());
     }
     if (!folder.has_metadata()) {
-        return refused("the WAL is damaged: it names no member",
+        return refused("the WAL is damaged: it contains no member ID",
                        (directory / names->front()).string());
     }
     return std::move(folder).facts();

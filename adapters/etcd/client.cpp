@@ -143,12 +143,13 @@ class ChangeReader {
   public:
     std::optional<NotDone> take(const std::string& message) {
         pb::WatchResponse response;
-        if (!response.ParseFromString(message)) return Unknown{"an event is damaged"};
+        if (!response.ParseFromString(message)) return Unknown{"a watch event is malformed"};
         begun_ = true;
         if (response.compact_revision() != 0)
             return Refused{Refusal::compacted, "compacted up to revision " +
                                                    std::to_string(response.compact_revision())};
-        if (response.canceled()) return Unknown{"the watch ended: " + response.cancel_reason()};
+        if (response.canceled())
+            return Unknown{"the watch was canceled: " + response.cancel_reason()};
         for (const pb::Event& event : response.events())
             add(event);
         if (!response.fragment()) whole_ = all_.size();
@@ -355,8 +356,7 @@ Answer<ContentHash> Client::peer_hash(Revision at, ClusterId cluster_id, Span de
 }
 
 Answer<ContentHash> Client::ask_peer_port(Revision at, ClusterId cluster_id, Span deadline) {
-    if (!wire_->peer_url)
-        return Refused{Refusal::not_possible, "this client was made without a peer URL"};
+    if (!wire_->peer_url) return Refused{Refusal::not_possible, "this client has no peer URL"};
     const PeerRequest request{"/members/hashkv", R"({"revision":)" + std::to_string(at.value) + "}",
                               cluster_id};
     auto answer = peer_get(*wire_->peer_url, wire_->peer_tls, request, deadline);
@@ -367,7 +367,7 @@ Answer<ContentHash> Client::ask_peer_port(Revision at, ClusterId cluster_id, Spa
     // Versions before 3.4.28 and 3.5.10 do not compare the cluster ID of the request; they return
     // their own.
     if (cluster_id.value != 0 && reply->cluster_id != cluster_id)
-        return Refused{Refusal::wrong_cluster, "the peer port answers for another cluster"};
+        return Refused{Refusal::wrong_cluster, "the peer port belongs to a different cluster"};
     return parse_hash(reply->body);
 }
 
@@ -424,7 +424,7 @@ Answer<Revision> Client::repeat(const std::vector<Change>& changes, Span deadlin
         }
         pb::KeyValue written;
         if (!written.ParseFromString(change.record))
-            return Refused{Refusal::not_possible, "a change is damaged"};
+            return Refused{Refusal::not_possible, "a change to be applied is malformed"};
         pb::PutRequest& put = *operation.mutable_request_put();
         put.set_key(change.key);
         put.set_value(std::move(*written.mutable_value()));

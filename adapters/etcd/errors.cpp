@@ -98,7 +98,7 @@ NotDone classify(int code, std::string_view text) {
     if (code == code_resource_exhausted && words.find("larger than max") != std::string_view::npos)
         return Refused{Refusal::not_possible, std::string(words)};
     if (code == code_unimplemented) return Refused{Refusal::not_possible, std::string(words)};
-    return Unknown{words.empty() ? "failed without a text, code " + std::to_string(code)
+    return Unknown{words.empty() ? "failed without a message, gRPC code " + std::to_string(code)
                                  : std::string(words)};
 }
 

@@ -42,7 +42,7 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
     auto text = read_file(path);
     if (!text) return tl::unexpected(text.error());
     if (!*text || (*text)->empty())
-        return refused("a file of the TLS client is missing or empty", path);
+        return refused("this TLS client file is missing or empty", path);
     return std::move(**text);
 }
 

@@ -69,7 +69,7 @@ Answer<Response> call(Link& link, Method<Request, Response> method, const Reques
     if (auto* unknown = std::get_if<Unknown>(&answer)) return std::move(*unknown);
     Response response;
     if (!response.ParseFromString(std::get<std::string>(answer)))
-        return Unknown{std::string("the answer is not a valid response to ") + method.path};
+        return Unknown{std::string("received an invalid response to ") + method.path};
     return response;
 }
 

@@ -34,10 +34,10 @@ Result<void> SnapshotFile::append(std::string_view blob) {
 Result<void> SnapshotFile::check_trailer() {
     if (size_ % snapshot_page_size != trailer_size)
         return unknown("the snapshot stream ended early, after " + std::to_string(size_) +
-                           " bytes; take it again",
+                           " bytes; take a new snapshot",
                        to_);
     if (hash_.finish() != tail_)
-        return unknown("the snapshot's SHA-256 does not match; take it again", to_);
+        return unknown("the snapshot's SHA-256 does not match; take a new snapshot", to_);
     return {};
 }
 

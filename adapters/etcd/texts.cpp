@@ -66,7 +66,8 @@ Answer<ContentHash> parse_hash(const std::string& text) {
     google::protobuf::util::JsonParseOptions options;
     options.ignore_unknown_fields = true;
     const auto parsed = google::protobuf::util::JsonStringToMessage(text, &response, options);
-    if (!parsed.ok()) return Unknown{"the peer port's answer is not a hash: " + parsed.ToString()};
+    if (!parsed.ok())
+        return Unknown{"the response from the peer port is not a hash: " + parsed.ToString()};
     return hash_in(response);
 }
 

@@ -31,6 +31,7 @@
 #include "adapters/host/service.hpp"
 #include "adapters/host/side_program.hpp"
 #include "adapters/host/status.hpp"
+#include "adapters/host/store_feed.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/local/file_lock.hpp"
 #include "adapters/log/log.hpp"
@@ -59,9 +60,8 @@ constexpr int exit_journal = 6;
 
 constexpr Span jump_worth_logging = seconds(10);
 
-constexpr Span stop_ask_period = seconds(1);
 // Longer than a call to any store takes.
-constexpr Span last_word_wait = seconds(6);
+constexpr Span last_write_wait = seconds(6);
 
 int fail(const Failure& failure, int code) {
     std::fprintf(stderr, "quorate: %s: %s\n", failure.where.c_str(), failure.what.c_str());
@@ -121,11 +121,11 @@ class Agent {
                        if (backup_) backup_->run(wanted);
                    }}),
           engine_({*journal_, outbox_, clock_}, std::move(state), {.digest = wire::digest}),
-          watch_(shared.watch(loop_)),
-          stop_tasks_(loop_, 1),
+          feed_(loop_, *store_, shared.watch(loop_), *log_, config_.desired_wait,
+                {[this](Observation o) { post(std::move(o)); },
+                 [this]() -> const Facts& { return engine_.state().facts; }}),
           wake_timer_(loop_),
           jump_timer_(loop_),
-          ask_again_(loop_),
           stop_signals_(loop_, {SIGTERM, SIGINT}) {
         journal_->on_record([this](const Record& record) { log_record(record); });
         if (config_.certificates)
@@ -155,10 +155,7 @@ class Agent {
         // Posted first: what the store reports during the setup must come after this.
         former_start_ = engine_.state().facts.started_at;
         post(AgentStarted{settings_, random_number(), random_uuid()});
-        if (auto watched = watch_->start({[this](const auto& incoming) { desired_is(incoming); },
-                                          [this](const auto& incoming) { record_is(incoming); }});
-            !watched)
-            return fail(watched.error(), exit_failed);
+        if (auto watched = feed_.start(); !watched) return fail(watched.error(), exit_failed);
         if (auto served = serve_people(); !served) return fail(served.error(), exit_failed);
         stop_signals_.listen([this](int) { stop_asked(); });
         pass_signals_on();
@@ -171,8 +168,7 @@ class Agent {
         service_.reset();
         peers_.stop();
         prober_.stop();
-        watch_.reset();
-        stop_tasks_.stop();
+        feed_.stop();
         probe_tasks_.stop();
         names_.stop();
         tasks_.stop();
@@ -323,77 +319,16 @@ class Agent {
             then();
     }
 
-    void desired_is(const Result<std::optional<Desired>>& incoming) {
-        if (!incoming) {
-            complain(incoming.error());
-        } else if (*incoming && *incoming != desired_) {
-            desired_ = *incoming;
-            post(DesiredSeen{**incoming});
-        }
-    }
-
-    void record_is(const Result<std::optional<ClusterRecord>>& incoming) {
-        // A store that does not answer gives no information about the record (L8).
-        if (!incoming && incoming.error().kind != FailureKind::refused)
-            return complain(incoming.error());
-        RecordSeen seen =
-            incoming
-                ? RecordSeen{*incoming, {}}
-                : RecordSeen{std::nullopt, incoming.error().where + ": " + incoming.error().what};
-        // The core gets an unchanged record again if a late conflict has shown it an older one
-        // since.
-        const bool behind = engine_.state().facts.record_there.has_value();
-        if (posted_record_ && *posted_record_ == seen && !behind) return;
-        // The core already knows its own last write.
-        const bool own = seen.record && engine_.state().facts.record == seen.record &&
-                         engine_.state().facts.record_unreadable.empty() && !behind &&
-                         posted_record_;
-        posted_record_ = seen;
-        if (!own) post(std::move(seen));
-    }
-
-    // Logs each reason once: a store that is down is asked again and again.
-    void complain(const Failure& failure) {
-        const std::string line = failure.where + ": " + failure.what;
-        if (line == complained_) return;
-        complained_ = line;
-        log_->line(log::Level::error, line);
-    }
-
     void wake(Instant at) {
         wake_timer_.set(std::max(Span{}, at - clock_.now()), [this] { post(TimerFired{}); });
     }
 
     void stop_asked() {
-        if (stop_asked_at_ != Instant{}) return;
-        stop_asked_at_ = clock::since_boot();
+        if (feed_.stop_asked_at() != Instant{}) return;
         // The control plane stops first, for a restart as for a removal. The store is asked
         // meanwhile.
         if (control_plane_) control_plane_->leave([] {});
-        learn_what_a_stop_means();
-    }
-
-    // The current number of desired replicas decides whether this is a restart or a removal. While
-    // it cannot be read, the core keeps etcd. An agent that may no longer read it would keep etcd
-    // until it is killed (when a release is uninstalled, its role is deleted first). So after a
-    // while the stop counts as a restart, which costs no voter.
-    void learn_what_a_stop_means() {
-        stop_tasks_.run([this] {
-            auto incoming = store_->desired();
-            return std::function<void()>([this, incoming = std::move(incoming)] {
-                desired_is(incoming);
-                if (incoming) return post(StopRequested{});
-                if (clock::since_boot() >= stop_asked_at_ + config_.desired_wait) {
-                    log_->line(log::Level::warning,
-                               "cannot read the number of desired replicas: etcd is stopped as for "
-                               "a restart, and its member stays");
-                    return post(StopRequested{});
-                }
-                if (!engine_.state().facts.stop_requested)
-                    post(StopRequested{.desired_unread = true});
-                ask_again_.set(stop_ask_period, [this] { learn_what_a_stop_means(); });
-            });
-        });
+        feed_.request_stop();
     }
 
     void pass_signals_on() {
@@ -412,7 +347,7 @@ class Agent {
             if (backup_) backup_->read_state();
             health_.tick(engine_.state(), outbox_.etcd_pid());
             publish();  // indexes change without events; this shows them to people
-            leave_unheard();
+            leave_without_last_write();
             announce();
             await_jump();
         });
@@ -420,9 +355,8 @@ class Agent {
 
     void announce() {
         auto findings = findings_of(diagnosis_of(engine_.state(), latest()));
-        for (const Problem& p : problems())
-            findings.push_back(
-                {Topic::replica, config_.self, p.since, p.what, p.doing, p.step, p.command});
+        for (const Problem& problem : problems())
+            findings.push_back(finding_of(problem, config_.self));
         const Prompt prompt = prompt_of(settings_, config_.places.volume.parent_path());
         for (Notice& notice : announcer_.news(findings, prompt, clock_.now())) {
             log_->line(log::Level::warning, notice.text);
@@ -433,15 +367,16 @@ class Agent {
     // After etcd has ended, the agent only has to write etcd's last position to the record. If it
     // may no longer do that, or the store is down, it would try until it is killed. To exit now is
     // like a crash when nothing runs: the record keeps an older high-water mark (S8).
-    void leave_unheard() {
+    void leave_without_last_write() {
         const State& state = engine_.state();
         const bool idle = outbox_.etcd_pid() == 0 && state.process.phase == ProcessPhase::stopped &&
                           state.replica.phase == ReplicaPhase::examining;
         const Instant now = clock::since_boot();
-        if (stop_asked_at_ == Instant{} || !idle) idle_since_ = now;
-        if (now < stop_asked_at_ + config_.desired_wait || now < idle_since_ + last_word_wait)
+        if (feed_.stop_asked_at() == Instant{} || !idle) idle_since_ = now;
+        if (now < feed_.stop_asked_at() + config_.desired_wait ||
+            now < idle_since_ + last_write_wait)
             return;
-        leave("asked to stop; the record cannot be written and keeps an older high-water mark");
+        leave("stopping; could not save the final log position in the cluster record");
     }
 
     void leave(std::string reason) {
@@ -541,11 +476,9 @@ class Agent {
     Peers peers_;
     Outbox outbox_;
     Engine engine_;
-    std::unique_ptr<StoreWatch> watch_;
-    Tasks stop_tasks_;
+    StoreFeed feed_;
     Timer wake_timer_;
     Timer jump_timer_;
-    Timer ask_again_;
     Signals stop_signals_;
     std::optional<Signals> passed_on_;  // to the control plane
     metrics::Metrics metrics_{config_.self};
@@ -555,15 +488,11 @@ class Agent {
     std::unique_ptr<http::Server> pages_;
     std::unique_ptr<Service> service_;
     std::vector<Observation> waiting_;
-    std::optional<Desired> desired_;
-    std::optional<RecordSeen> posted_record_;
     Announcer announcer_;
-    std::string complained_;
     std::string last_step_;  // step_in()
     // Since boot: when another agent last reported, or when no report was expected.
     Instant peer_reported_at_ = clock::since_boot();
-    Instant stop_asked_at_;  // since boot; zero: not asked
-    Instant idle_since_;     // the same
+    Instant idle_since_;  // since boot
     bool leaves_ = false;
     int exit_code_ = exit_ok;
 };

@@ -41,22 +41,23 @@ Problem of_storage(const AgentConfig& config, std::string what, std::string reas
     return {.what = std::move(what),
             .doing = "if the member stops serving for " +
                      quorate::to_text(config.policy.unresponsive_after) +
-                     ", a quorum of the others removes it",
+                     ", the other members remove it, provided they have quorum",
             .step = "check the storage of " + config.places.volume.string() +
-                    " and the kernel's log; the replica recovers when its storage does",
+                    " and the kernel log; the replica recovers when its storage does",
             .unready = std::move(reason)};
 }
 
 std::string mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 
 std::string step_after(const AgentConfig& config, ExitClass exit) {
-    if (exit == ExitClass::killed) return "find the program that kills etcd, and stop it";
+    if (exit == ExitClass::killed) return "find and stop the process that is killing etcd";
     if (exit == ExitClass::address_in_use) return "stop the program that uses this port";
     if (exit == ExitClass::disk_full)
-        return "free space on the volume of " + config.places.volume.string() + ", or enlarge it";
+        return "free up space on the volume that holds " + config.places.volume.string() +
+               ", or expand the volume";
     const std::string setting = in_a_pod(config)
                                     ? "controlPlane.backingStore.etcd.embedded.extraArgs"
-                                    : "the setting etcd_arguments";
+                                    : "the etcd_arguments setting";
     if (exit == ExitClass::bad_arguments) return "correct " + setting;
     const bool may_be_arguments = exit == ExitClass::unknown && !config.extra_arguments.empty();
     return "if it happens again, read " + config.places.etcd_log.string() +
@@ -66,17 +67,17 @@ std::string step_after(const AgentConfig& config, ExitClass exit) {
 }  // namespace
 
 Problem agent_is_stuck(const AgentConfig& config) {
-    return of_storage(config, "the agent is stuck, probably because its disk does not answer",
+    return of_storage(config, "the agent is stuck, probably because its disk is not responding",
                       "AgentStuck");
 }
 
 Problem disk_hangs(const AgentConfig& config) {
-    return of_storage(config, "etcd's disk does not answer", "DiskHangs");
+    return of_storage(config, "etcd's disk is not responding", "DiskHangs");
 }
 
 Problem disk_fails(const AgentConfig& config, int error) {
     return of_storage(config,
-                      "etcd's disk cannot be written: " + std::generic_category().message(error),
+                      "cannot write to etcd's disk: " + std::generic_category().message(error),
                       "DiskFails");
 }
 
@@ -84,7 +85,7 @@ Problem disk_fails(const AgentConfig& config, int error) {
 Problem data_is_gone(const AgentConfig& config, const std::filesystem::path& missing,
                      const std::filesystem::path& open_db, bool others_serve) {
     Problem problem{
-        .what = "etcd still runs, but its data is gone: there is no " + missing.string(),
+        .what = "etcd is still running, but its data is gone: there is no " + missing.string(),
         .doing = "the agent leaves etcd running, in case it holds the last copy",
         .unready = "DataGone"};
     const std::string rescue =
@@ -108,7 +109,7 @@ Problem no_new_connections(const AgentConfig& config, const std::string& error,
                     (used_up ? "clients have used up its limit of " +
                                    std::to_string(files.allowed) + " open files"
                              : error),
-            .doing = "open connections still work; the agent keeps trying a new one",
+            .doing = "open connections still work; the agent keeps trying to open a new one",
             .step = used_up ? "stop the client that leaks connections, or restart the replica to "
                               "close them all"
                             : "check the certificates, then restart the replica",
@@ -129,9 +130,9 @@ Problem agents_are_refused(const AgentConfig& config) {
                                           : etcdctl + "auth disable";
     const local::Layout layout(config.places.pki.parent_path());
     return {
-        .what = "etcd's authentication refuses the agents",
+        .what = "etcd authentication rejects the agents",
         .doing = "members keep serving, but none can be added or replaced",
-        .step = config.tls ? "give the etcd user " + user + " the role root"
+        .step = config.tls ? "give the etcd user " + user + " the root role"
                            : "turn authentication off: without TLS, agents cannot log in",
         .command = {in_a_pod(config) ? script
                                      : ". " + for_a_shell(layout.client_env()) + "; " + script}};
@@ -144,20 +145,31 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
     const std::uint64_t peak = limit ? limit->peak.value : 0;
     const std::string resources = "controlPlane.statefulSet.resources.";
     if (!limit || (peak != 0 && peak < allowed / 10 * 9)) {
-        problem.what += ": the machine had none left";
+        problem.what += ": the machine ran out of memory";
         problem.step = in_a_pod(config) ? "raise " + resources + "requests.memory"
-                                        : "free memory on this machine, or add some";
+                                        : "free up memory on this machine, or add more";
         return problem;
     }
     problem.what += in_a_pod(config) ? ": the container " : ": its cgroup ";
-    problem.what += peak == 0 ? "may use " : "used " + mebibytes(peak) + " of ";
+    problem.what += peak == 0 ? "is limited to " : "used " + mebibytes(peak) + " of ";
     problem.what += mebibytes(allowed) + " MiB";
     const std::string twice = mebibytes(allowed * 2);
     if (in_a_pod(config)) {
         // A StatefulSet does not roll out a change while its pods are not ready.
-        problem.step = "run helm upgrade with --reuse-values --set " + resources +
-                       "limits.memory=" + twice + "Mi or more, then delete this pod";
-        problem.command = restart_command(config);
+        problem.step = "raise the limit now, and keep it in your Helm values (" + resources +
+                       "limits.memory=" + twice + "Mi)";
+        problem.command = {"kubectl",
+                           "set",
+                           "resources",
+                           "statefulset",
+                           config.home.substr(config.home.find('/') + 1),
+                           "--containers=quorate",
+                           "--limits=memory=" + twice + "Mi",
+                           "--namespace",
+                           namespace_of(config),
+                           "&&"};
+        for (std::string& word : restart_command(config))
+            problem.command.push_back(std::move(word));
         return problem;
     }
     problem.step = "raise the limit to " + twice + " MiB or more (MemoryMax in a systemd unit)";

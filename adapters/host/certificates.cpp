@@ -99,7 +99,7 @@ void Certificates::checked(const Result<void>& renewed,
     for (const auto& [name, validity] : found) {
         const auto before = found_.find(name);
         if (before != found_.end() && before->second.end != validity.end)
-            hooks_.log_line(log::Level::info, "certificates: " + name + ".crt is renewed");
+            hooks_.log_line(log::Level::info, "certificates: " + name + ".crt was renewed");
         hooks_.ends(name, validity.end);
         for (const Instant at : {validity.due, validity.end})
             if (at > wall) due_at_ = std::min(due_at_, at);
@@ -108,7 +108,7 @@ void Certificates::checked(const Result<void>& renewed,
     // Logs each reason once. The metrics always show when each certificate expires.
     const std::string why = renewed ? "" : renewed.error().where + ": " + renewed.error().what;
     if (why != complained_ && !why.empty())
-        hooks_.log_line(log::Level::error, "certificates: not renewed: " + why);
+        hooks_.log_line(log::Level::error, "certificates: renewal failed: " + why);
     complained_ = why;
     checked_at_ = clock::since_boot();
     next_at_ = checked_at_ + (renewed ? spec_.period : std::min(spec_.period, soon));
@@ -147,8 +147,8 @@ Problem Certificates::problem() const {
         problem.since = peer->second.end;
     if (const auto ca = found_.find("ca"); ca != found_.end() && ca->second.end <= clock::wall()) {
         problem.what = "certificate ca.crt expired " + utc_text(ca->second.end);
-        problem.doing = "agents never replace the certificate authority by themselves";
-        problem.step = "stop all replicas, replace the authority, and start them again";
+        problem.doing = "agents never replace the certificate authority automatically";
+        problem.step = "stop all replicas, replace the CA, and start the replicas again";
         problem.command.insert(problem.command.end(), {"--authority", "--finish"});
     }
     return problem;
@@ -163,7 +163,7 @@ std::string Certificates::warning() const {
                          [](const auto& a, const auto& b) { return a.second.end < b.second.end; });
     const Instant wall = clock::wall();
     if (authority_is_foreign_)
-        return "ca.crt did not sign the certificates beside it; put the right file back";
+        return "ca.crt did not sign the certificates in its directory; restore the correct ca.crt";
     if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
     const Instant end = first->second.end;
     const bool expired = end <= wall;
@@ -174,12 +174,11 @@ std::string Certificates::warning() const {
                              (expired ? "expired " : "expires ") + utc_text(end);
     if (by_authority && expired)
         return what +
-               "; stop all replicas, replace the authority with quorate certificates rotate "
-               "--authority --finish, and start them again";
-    if (by_authority)
-        return what + "; replace the authority: quorate certificates rotate --authority";
+               "; stop all replicas, replace the CA with quorate certificates rotate --authority "
+               "--finish, and start them again";
+    if (by_authority) return what + "; replace the CA: quorate certificates rotate --authority";
     return complained_.empty() ? what + "; it is being renewed"
-                               : what + "; not renewed: " + complained_;
+                               : what + "; renewal failed: " + complained_;
 }
 
 }  // namespace quorate::host

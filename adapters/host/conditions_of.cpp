@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "adapters/host/findings.hpp"
-#include "adapters/host/unresolved.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/parked.hpp"
@@ -49,26 +48,39 @@ Condition no_member(std::string reason, std::string message) {
     return {"Member", Status::no, std::move(reason), std::move(message)};
 }
 
-std::string with_next_step(const std::string& reason, const std::string& next_step) {
-    return next_step.empty() ? reason : reason + "; next step: " + next_step;
+// In the layout of `quorate status`: the gravest finding about this replica, or about the quorum.
+std::string line_about(std::optional<Ordinal> replica, const State& state, const Latest& latest,
+                       std::string otherwise, const std::string& detail = "") {
+    for (Finding& one : findings_of(diagnosis_of(state, latest))) {
+        one.what += detail;
+        const bool is_of_quorum = one.topic == Topic::quorum || one.topic == Topic::outage;
+        if (replica ? one.replica == replica && one.topic != Topic::work : is_of_quorum)
+            otherwise = one_line_of(one, prompt_of(state.facts.settings));
+    }
+    return otherwise;
 }
 
 Condition member(const State& state, const ConditionExtras& extras) {
-    const MemberStatus own = answer_of(extras.latest, state.facts.settings.self);
+    const Settings& settings = state.facts.settings;
+    const MemberStatus own = answer_of(extras.latest, settings.self);
     if (const Problem* problem = first_unready(extras.problems))
-        return no_member(problem->unready, with_next_step(problem->what, problem->step));
+        return no_member(problem->unready,
+                         one_line_of(finding_of(*problem, settings.self), prompt_of(settings)));
     if (is_ready(state, own)) return {"Member", Status::yes, "Voter", "serves as a voter"};
     for (const Parked& why : parked_causes(state))
         if (why.replica)
             return no_member(why.by == ParkedBy::volume ? "VolumeUnreadable" : "Parked",
-                             with_next_step(why.reason, why.next_step));
+                             line_about(why.replica, state, extras.latest, why.reason));
     const ReplicaState& replica = state.replica;
     if (replica.phase == ReplicaPhase::serving && state.facts.etcd_running) {
-        if (own.serves) return no_member("InDoubt", "its content may differ from the others'");
-        if (own.learner) return no_member("Learner", "a learner that catches up with the leader");
+        if (own.serves)
+            return no_member("InDoubt", "its content may differ from that of the other members");
+        if (own.learner)
+            return no_member("Learner", "a learner that is catching up with the leader");
         if (own.answers)
             return no_member("NotServing",
-                             "etcd is running, but linearizable reads do not complete");
+                             line_about(settings.self, state, extras.latest,
+                                        "etcd is running, but linearizable reads do not complete"));
     }
     return no_member(reason_for(replica.phase), extras.last_step);
 }
@@ -103,19 +115,13 @@ Condition quorum(const State& state, const Latest& latest) {
         return {"Quorum", Status::yes, "VotersServe", list == nullptr ? "a voter serves" : voters};
     if (!facts.record || facts.record->stage != RecordStage::formed)
         return {"Quorum", Status::unknown, "NotFormed", "there is no cluster yet"};
-    const std::string step = unresolved_step(facts, latest);
-    if (state.cluster.phase == ClusterPhase::parked)
-        for (const Finding& one : findings_of(diagnosis_of(state, latest)))
-            if (one.topic == Topic::quorum || one.topic == Topic::outage)
-                return {"Quorum", Status::no, "Parked",
-                        one_line_of(one, prompt_of(facts.settings))};
+    const std::string detail = list == nullptr ? "" : " (" + voters + ")";
+    const std::string line = line_about({}, state, latest, "no voter serves" + detail, detail);
+    if (state.cluster.phase == ClusterPhase::parked) return {"Quorum", Status::no, "Parked", line};
     if (state.cluster.phase == ClusterPhase::quorum_lost)
-        return {"Quorum", Status::no, "QuorumLost",
-                with_next_step(list == nullptr ? "no voter serves" : voters, step)};
-    if (list == nullptr)
-        return {"Quorum", Status::unknown, "NotHeard",
-                with_next_step("no voter has answered this agent yet", step)};
-    return {"Quorum", Status::no, "NoVoterServes", with_next_step(voters, step)};
+        return {"Quorum", Status::no, "QuorumLost", line};
+    if (list == nullptr) return {"Quorum", Status::unknown, "NotHeard", line};
+    return {"Quorum", Status::no, "NoVoterServes", line};
 }
 
 Condition control_plane_condition(const ControlPlaneReport& report) {

@@ -90,7 +90,7 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra) {
         const bool ours = std::find(managed.begin(), managed.end(), name) != managed.end() ||
                           name.starts_with("peer-") || name.starts_with("client-cert");
         if (ours)
-            return refused("the extra argument --" + name + " is managed by quorate; leave it out",
+            return refused("the extra argument --" + name + " is managed by quorate; remove it",
                            "extraArgs");
     }
     const auto quota = value_of(quota_flag, extra);

@@ -52,6 +52,11 @@ Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberS
     return diagnosis;
 }
 
+Finding finding_of(const Problem& problem, Ordinal self) {
+    return {Topic::replica, self,         problem.since,  problem.what,
+            problem.doing,  problem.step, problem.command};
+}
+
 Json finding_json(const Finding& finding) {
     return {{"topic", std::string(name_of_enumerator(finding.topic))},
             {"replica", finding.replica ? Json(finding.replica->value) : Json()},

@@ -8,12 +8,15 @@
 #include <vector>
 
 #include "adapters/base/notices.hpp"
+#include "adapters/host/problem.hpp"
 #include "core/findings.hpp"
 
 namespace quorate::host {
 
 // `latest`: the newest answers, by ordinal. Without DNS nothing can be said about the quorum.
 Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberStatus>& latest);
+
+Finding finding_of(const Problem& problem, Ordinal self);
 
 nlohmann::json finding_json(const Finding& finding);
 Finding finding_in(const nlohmann::json& json);  // any field may be missing

@@ -54,7 +54,8 @@ FormerDataKeeper::Look FormerDataKeeper::take_a_look() const {
                 look.deleted.push_back({one, because});
     };
     const disk::May may = [this] { return others_serve_.load(); };
-    note(disk::prune_set_aside(volume_, retention, clock::wall(), may), "it was kept long enough");
+    note(disk::prune_set_aside(volume_, retention, clock::wall(), may),
+         "its retention period expired");
     note(disk::make_room(volume_, room, may), "the volume was full");
     look.kept = disk::kept_data(volume_);
     return look;
@@ -62,13 +63,13 @@ FormerDataKeeper::Look FormerDataKeeper::take_a_look() const {
 
 void FormerDataKeeper::take(Look seen) {
     for (Deleted& one : seen.deleted) {
-        log_("deleted the former data " + one.what.path.string() + ": " + one.because);
+        log_("deleted the set-aside data " + one.what.path.string() + ": " + one.because);
         found_.deleted.push_back(std::move(one));
         if (found_.deleted.size() > deleted_max) found_.deleted.pop_front();
     }
     if (seen.kept) found_.kept = std::move(*seen.kept);
     if (!seen.problem.empty() && seen.problem != complained_)
-        log_("former data cannot be deleted: " + seen.problem);
+        log_("cannot delete set-aside data: " + seen.problem);
     complained_ = std::move(seen.problem);
     again_.set(look_period, [this] { look(); });
 }

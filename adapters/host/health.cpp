@@ -135,6 +135,7 @@ void Health::checked(const Findings& found) {
     const bool was_denied = refusal != nullptr && etcd::is_about_users(*refusal);
     if (was_read) run_.authentication.reset();
     if (was_denied) note(run_.authentication, causes::agents_are_refused(config_), found.began);
+    if (run_.authentication) run_.authentication->serves_clients = was_denied;
     if (was_read || was_denied) {
         run_.failed_connections = 0;
         run_.connections.reset();
@@ -180,7 +181,7 @@ std::vector<Problem> Health::problems(const State& state) const {
         Problem& loop = all.emplace_back(*last_exit_);
         loop.what += " (" + std::to_string(crashes_.crashes()) + " crashes in " +
                      in_whole_seconds(crashes_.lasted()) + ")";
-        loop.doing += "; the replica is ready after " + in_whole_seconds(crashes_.proof()) +
+        loop.doing += "; the replica becomes ready after " + in_whole_seconds(crashes_.proof()) +
                       " without a crash";
         loop.since = first_crash_;
         loop.unready = "CrashLoop";

@@ -50,8 +50,8 @@ std::string fold_one(Folded& folded, const std::string& release, std::string_vie
         return {};
     }
     const Decision decision = advance(folded.state, std::get<Event>(event));
-    if (wire::encode(decision) != record.decision) return "holds another decision";
-    if (wire::digest(folded.state) != record.digest) return "leads to another state";
+    if (wire::encode(decision) != record.decision) return "produces a different decision on replay";
+    if (wire::digest(folded.state) != record.digest) return "produces a different state on replay";
     return {};
 }
 

@@ -77,9 +77,10 @@ LookedUp look_up(const std::string& host, Wanted wanted) {
         denied = denied || reply == DnsReply::no_such_name;
         if (reply == DnsReply::address || (denied && wanted == Wanted::an_answer)) return {};
         // The server would not answer for the next name either.
-        if (reply == DnsReply::nothing) return {Lookup::no_answer, "no name server answers"};
+        if (reply == DnsReply::nothing) return {Lookup::no_answer, "no DNS server responds"};
     }
-    return {Lookup::no_answer, denied ? "there is no such name" : "the name servers fail"};
+    return {Lookup::no_answer,
+            denied ? "the name does not exist" : "the DNS servers return errors"};
 }
 
 std::string host_of(const ReplicaAddress& address) {
@@ -101,8 +102,8 @@ LookedUp Names::find(const std::string& host) const {
     if (found.lookup == Lookup::no_answer || !published) return found;
     const LookedUp own = look_(own_.host, Wanted::an_address);
     if (own.lookup == Lookup::answered) return found;
-    return {Lookup::no_answer, "nor does this replica, " + own_.host + " (" + own.why +
-                                   "), as without the headless Service"};
+    return {Lookup::no_answer, "neither does this replica's own name, " + own_.host + " (" +
+                                   own.why + "), so the headless Service may be missing"};
 }
 
 void Names::ask(const std::string& host, std::function<void(Lookup)> then) {
@@ -123,7 +124,8 @@ void Names::answered(const std::string& host, const LookedUp& found) {
     if (before.lookup == found.lookup) return;
     if (found.lookup == Lookup::no_answer)
         warn_(host + " does not resolve: " + found.why +
-              "; its replica is waited for and not judged until DNS of the cluster answers again");
+              "; the agent waits for cluster DNS to recover and does not treat that replica as "
+              "failed");
     else
         warn_(host + " resolves again");
 }

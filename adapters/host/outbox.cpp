@@ -46,13 +46,13 @@ CommandEnded answered(CommandId id, etcd::Answer<Done> answer) {
     return answered(id, std::move(answer), [](Done) { return CommandResult(Nothing{}); });
 }
 
-constexpr const char* other_number = "other replicas are desired now";
+constexpr const char* other_number = "the desired replica count has changed";
 
 CommandEnded not_as_assumed(CommandId id, const char* why) {
     return {id, Refused{Refusal::precondition, why}, Nothing{}};
 }
 CommandEnded without_authority(CommandId id) {
-    return not_as_assumed(id, "authority is no longer held");
+    return not_as_assumed(id, "this agent no longer holds the membership lease");
 }
 
 CommandEnded disarmed(etcd::Client& client, CommandId id, etcd::AlarmKind kind,
@@ -156,7 +156,8 @@ struct Outbox::Carry {
             // Examinations that waited for a storage that hung are answered at once when it is
             // back.
             if (self->examination_ != id.value)
-                return CommandEnded{id, Unknown{"another examination was asked for since"}, {}};
+                return CommandEnded{
+                    id, Unknown{"superseded by a newer examination of the volume"}, {}};
             auto report = disk::examine(volume);
             if (!report) return CommandEnded{id, outcome_of(report.error(), Refusal::disk), {}};
             if (report->in_use && !runs) report->fault = locked_by(volume);
@@ -174,8 +175,8 @@ struct Outbox::Carry {
                     self->hooks_.log("etcd's data was set aside to " + moved->string());
                     for (const std::filesystem::path& link : links)
                         self->hooks_.log(link.string() +
-                                         " was a link; etcd recreates it as a folder, on the disk "
-                                         "of the rest of its data");
+                                         " was a symlink; etcd recreates it as a directory on the "
+                                         "same disk as the rest of its data");
                 }
                 self->ended(ended_with(id, moved, Refusal::disk, Nothing{}));
             });
@@ -195,10 +196,10 @@ struct Outbox::Carry {
             static_cast<void>(disk::prepare_set_aside(self->volume_).has_value());
             return std::function<void()>([self, kept, stamped = std::move(stamped)] {
                 if (!kept)
-                    self->hooks_.log("no copy of the data was made before this upgrade of etcd: " +
+                    self->hooks_.log("the data was not copied before this etcd upgrade: " +
                                      kept.error().what + " (" + kept.error().where + ")");
                 else if (!kept->empty())
-                    self->hooks_.log("before this upgrade of etcd its data was copied to " +
+                    self->hooks_.log("before this etcd upgrade, the data was copied to " +
                                      (self->volume_.root / "before-upgrade" / *kept).string());
                 self->ended(stamped);
             });
@@ -225,7 +226,8 @@ struct Outbox::Carry {
                     self->ended({id, outcome_of(swapped.error(), Refusal::disk), Nothing{}});
                 } else if (swapped->conflict) {
                     self->hooks_.post(RecordSeen{swapped->now, {}});
-                    self->ended({id, Refused{Refusal::conflict, "the record moved on"}, {}});
+                    self->ended(
+                        {id, Refused{Refusal::conflict, "the cluster record has changed"}, {}});
                 } else {
                     self->ended({id, Done{}, Nothing{}});
                 }
@@ -314,7 +316,8 @@ struct Outbox::Carry {
         under_authority(body.via, body.fence, [d = deadline](etcd::Client& client, CommandId id) {
             auto listed = client.alarms(d);
             const auto* alarms = std::get_if<std::vector<etcd::Alarm>>(&listed);
-            if (alarms == nullptr) return CommandEnded{id, Unknown{"no list of alarms"}, {}};
+            if (alarms == nullptr)
+                return CommandEnded{id, Unknown{"cannot list etcd's alarms"}, {}};
             std::vector<MemberId> ids;
             for (const etcd::Alarm& alarm : *alarms)
                 if (alarm.kind == etcd::AlarmKind::nospace) ids.push_back(alarm.member);
@@ -338,7 +341,7 @@ struct Outbox::Carry {
                 // An agent that hung for so long may have been overtaken: the core checks the facts
                 // again.
                 if (clock::since_boot() >= given_up)
-                    return not_as_assumed(id, "its time has passed");
+                    return not_as_assumed(id, "the command's deadline has passed");
                 return ask(*client, id);
             });
     }

@@ -7,11 +7,11 @@ namespace {
 
 http::Page readiness(const State& state, const MemberStatus& own, Beside beside) {
     if (is_ready(state, own) && beside == Beside::down)
-        return {503, "etcd is ready, the control plane does not run\n"};
+        return {503, "etcd is ready, but the control plane is not running\n"};
     if (is_ready(state, own)) return {200, "ready\n"};
     const auto& desired = state.facts.desired;
     const bool in_order = desired && desired->policy == PodManagement::ordered;
-    if (in_order && awaits_peers(state, own)) return {200, "waits for replicas to be made\n"};
+    if (in_order && awaits_peers(state, own)) return {200, "waiting for replicas to be created\n"};
     return {503, "not ready\n"};
 }
 

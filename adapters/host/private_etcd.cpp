@@ -136,9 +136,10 @@ Result<std::unique_ptr<PrivateEtcd>> PrivateEtcd::start(const Options& options, 
     const Instant give_up = clock::since_boot() + deadline;
     while (!(*client)->status(seconds(1)).serves) {
         (*run)->turn();
-        if ((*run)->exit()) return ended("the private etcd exited", *(*run)->exit(), options.data);
+        if ((*run)->exit())
+            return ended("the temporary etcd exited", *(*run)->exit(), options.data);
         if (clock::since_boot() > give_up)
-            return unknown("the private etcd does not serve in time", options.data);
+            return unknown("the temporary etcd did not become ready in time", options.data);
     }
     return std::unique_ptr<PrivateEtcd>(
         new PrivateEtcd(std::make_unique<Parts>(Parts{std::move(*run), std::move(*client)})));
@@ -152,8 +153,9 @@ Result<fs::path> restore_tool(const fs::path& etcd, Version version) {
     for (const fs::path& directory : {beside, fs::path("/usr/bin"), fs::path("/usr/local/bin")})
         if (old_layout && fs::exists(directory / "etcdctl")) return directory / "etcdctl";
     return refused(
-        std::string("neither etcdutl nor a compatible etcdctl is beside the etcd binary; put ") +
-            (old_layout ? "etcdctl" : "etcdutl") + " of the same release there",
+        std::string(
+            "neither etcdutl nor a compatible etcdctl is in the etcd binary's directory; put ") +
+            (old_layout ? "etcdctl" : "etcdutl") + " from the same release there",
         beside);
 }
 

@@ -18,6 +18,8 @@ struct Problem {
     // Not empty: the replica is not ready, even if its etcd answers probes. This is the reason in
     // the pod's condition.
     std::string unready = {};
+    // etcd has just denied a read that went through a quorum, so it serves its other clients.
+    bool serves_clients = false;
 };
 
 // Null: none of them keeps the replica from being ready.

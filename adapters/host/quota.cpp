@@ -36,8 +36,10 @@ Bytes needed_for(Bytes quota) { return {2 * quota.value + beside.value}; }
 std::string way_on(Bytes volume) {
     const bool some = needed_for(least) <= volume;
     return std::string("; ") +
-           (some ? "name " + std::to_string(largest_quota(volume).value) + " at most, or " : "") +
-           "give it a larger volume (persistence.volumeClaim.size)";
+           (some ? "set the quota to " + std::to_string(largest_quota(volume).value) +
+                       " at most, or "
+                 : "") +
+           "use a larger volume (persistence.volumeClaim.size)";
 }
 
 }  // namespace
@@ -66,11 +68,11 @@ QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes
         return {{},
                 "--quota-backend-bytes=" + std::to_string(*named) +
                     " sets no limit: the volume of " + in_mib(volume) +
-                    " is full before etcd refuses writes" + way_on(volume)};
+                    " will fill up before etcd refuses writes" + way_on(volume)};
     const Bytes wanted = quota_in_force(given);
     if (needed_for(wanted) <= volume) return {};
-    const std::string needs = "with defragmentation's copy and the logs it needs " +
-                              in_mib(needed_for(wanted)) + ", and the volume has " + in_mib(volume);
+    const std::string needs = "including the logs and room to defragment, that quota needs " +
+                              in_mib(needed_for(wanted)) + ", but the volume has " + in_mib(volume);
     if (named && *named > 0)
         return {{},
                 "--quota-backend-bytes=" + std::to_string(*named) + " is too large: " + needs +
@@ -80,8 +82,9 @@ QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes
     if (volume < needed_for(least))
         return {{fitting},
                 "the volume has " + in_mib(volume) + ": too small for any quota" + way_on(volume)};
-    return {{fitting},
-            fitting + " instead of etcd's default of " + in_mib(default_quota) + ": " + needs};
+    return {
+        {fitting},
+        fitting + " is used instead of etcd's default of " + in_mib(default_quota) + ": " + needs};
 }
 
 Result<Bytes> size_of_volume(const std::filesystem::path& directory) {

@@ -104,7 +104,7 @@ class Rebuilding {
     Result<void> stamp() {
         const auto known = disk::read_identity(volume_);
         if (!known) return tl::unexpected(known.error());
-        if (!*known) return refused("the volume has no identity", volume_.root);
+        if (!*known) return refused("the volume has no identity file", volume_.root);
         VolumeIdentity identity = **known;
         identity.epoch = command_.epoch;
         identity.data_seen = true;

@@ -73,15 +73,15 @@ struct Service::Shared {
         if (state.cluster.phase == ClusterPhase::parked) return {};
         if (state.cluster.phase == ClusterPhase::quorum_lost)
             return unavailable(
-                "replicas may still report how far their volumes reach; run quorate recover plan "
-                "again in " +
+                "still waiting for replicas to report how recent their data is; run quorate "
+                "recover plan again in " +
                     to_text(state.facts.settings.policy.survivors_wait),
                 "recover");
         const Policy& policy = state.facts.settings.policy;
         if (state.facts.none_serves_since)
-            return unavailable("no member serves; quorum counts as lost after " +
+            return unavailable("no member is serving, but quorum only counts as lost after " +
                                    to_text(policy.quorum_lost_after) +
-                                   " of that. Run quorate recover plan again then",
+                                   "; run quorate recover plan again then",
                                "recover");
         return refused("quorum is not lost; there is nothing to recover", "recover");
     }
@@ -110,10 +110,11 @@ struct Service::Shared {
                     "recover");
             if (state.facts.desired && survivor_is_scaled_away(*made, *state.facts.desired)) {
                 const std::uint32_t best = made->survivors.front().ordinal.value;
-                return refused("the best survivor, replica " + std::to_string(best) +
-                                   ", is scaled away; bring it back with quorate scale " +
-                                   std::to_string(best + 1),
-                               "recover");
+                return refused(
+                    "the best survivor, replica " + std::to_string(best) +
+                        ", was removed by a scale-down; bring it back with quorate scale " +
+                        std::to_string(best + 1),
+                    "recover");
             }
         }
         if (const std::string blocked = blocked_by(config); !blocked.empty())

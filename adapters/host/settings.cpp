@@ -36,36 +36,36 @@ constexpr Span tick = milliseconds(1);
 constexpr Key keys[] = {
     {"probe_period",         &Policy::probe_period,         milliseconds(10), "how often each replica's client port is probed"},
     {"heartbeat_period",     &Policy::heartbeat_period,     milliseconds(10), "how often an unchanged probe result is reported"},
-    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "how long a member may be silent before it is replaced"},
+    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "how long a member may be unresponsive before it is replaced"},
     {"stability_window",     &Policy::stability_window,     none, "delay before retrying a change that etcd refused as unhealthy"},
     {"restart_backoff_min",  &Policy::restart_backoff_min,  tick, "initial delay before restarting etcd or the control plane"},
     {"restart_backoff_max",  &Policy::restart_backoff_max,  tick, "maximum delay before restarting etcd or the control plane"},
     {"retry_period",         &Policy::retry_period,         tick, "delay before retrying a command that was refused or whose outcome is unknown"},
-    {"catch_up_period",      &Policy::catch_up_period,      tick, "how often a learner's content is compared"},
+    {"catch_up_period",      &Policy::catch_up_period,      tick, "how often a learner's data is compared with the voters' data"},
     {"learner_stuck_after",  &Policy::learner_stuck_after,  tick, "how long a learner may make no progress before it loses the only learner slot"},
     {"quorum_lost_after",    &Policy::quorum_lost_after,    tick, "how long the cluster may have no serving member before quorum counts as lost"},
-    {"survivors_wait",       &Policy::survivors_wait,       none, "how long to wait for better survivors before the cluster parks"},
-    {"hash_check_period",    &Policy::hash_check_period,    tick, "how often the voters' content is compared"},
-    {"high_water_period",    &Policy::high_water_period,    tick, "how stale the recorded high-water mark may be"},
-    {"authority_ttl",        &Policy::authority_ttl,        milliseconds(100), "how long the authority lease lasts without renewal"},
-    {"authority_stagger",    &Policy::authority_stagger,    none, "head start of the leader's agent when agents compete for authority"},
+    {"survivors_wait",       &Policy::survivors_wait,       none, "how long to wait after quorum loss for replicas with newer data before the cluster parks"},
+    {"hash_check_period",    &Policy::hash_check_period,    tick, "how often the voters' data hashes are compared"},
+    {"high_water_period",    &Policy::high_water_period,    tick, "how often a volume's last log position (high-water mark) is updated in the record"},
+    {"authority_ttl",        &Policy::authority_ttl,        milliseconds(100), "how long the membership lease lasts without renewal"},
+    {"authority_stagger",    &Policy::authority_stagger,    none, "head start for the leader's agent when agents compete for the membership lease"},
     {"command_deadline",     &Policy::command_deadline,     milliseconds(100), "how long to wait for a command before its outcome counts as unknown"},
     {"stop_grace",           &Policy::stop_grace,           none, "time between SIGTERM and SIGKILL for etcd"},
     {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
     {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
-    {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits for other agents' reports on its volume before starting etcd; 0s skips the check"},
-    {"peers_over",           &Choices::peers_over,          none, "how agents reach each other: by unix sockets in D/cluster, or by tcp on a port of their own"},
+    {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},
+    {"peers_over",           &Choices::peers_over,          none, "how agents reach each other: unix (sockets in the cluster directory) or tcp (a dedicated port)"},
     {"grace_period",         &Choices::grace_period,        none, "time between SIGTERM and SIGKILL for an agent"},
     {"agent_backoff_min",    &Choices::agent_backoff_min,   tick, "initial delay before restarting an agent"},
     {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "maximum delay before restarting an agent"},
     {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
-    {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "size of one agent's journal"},
+    {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
     {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
-    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; up --backup sets it"},
-    {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: 6h after the last one, @daily, or 0 3 * * * as in cron; none: each day"},
-    {"backup_keep",          &Choices::backup_keep,         none, "the backup deletes snapshots that these rules do not keep"},
-    {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: 7d after the last one, or 0 4 * * 0 as in cron; needs room for the database twice and memory for a second etcd"},
-    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "age public keys to encrypt the backup with"},
+    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup"},
+    {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
+    {"backup_keep",          &Choices::backup_keep,         none, "retention rules; the backup deletes snapshots that match none of them"},
+    {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: an interval (7d) or a cron schedule (0 4 * * 0); needs disk space for two copies of the database and memory for a second etcd"},
+    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "age public keys used to encrypt the backup"},
 };
 // clang-format on
 
@@ -189,11 +189,11 @@ std::string place(const std::filesystem::path& file, const YAML::Mark& mark) {
 Result<void> set_entry(Choices& choices, const std::filesystem::path& file, const YAML::Node& key,
                        const YAML::Node& value, std::set<std::string>& seen) {
     const std::string where = place(file, key.Mark());
-    if (!key.IsScalar()) return refused("a key is not a plain word", where);
+    if (!key.IsScalar()) return refused("a key is not a simple string", where);
     if (!seen.insert(key.Scalar()).second)
         return refused("key " + key.Scalar() + " appears twice; keep one", where);
     const auto text = value_of(value);
-    if (!text) return refused("the value of " + key.Scalar() + " is not a plain value", where);
+    if (!text) return refused("the value of " + key.Scalar() + " is not a simple value", where);
     auto done = set(choices, key.Scalar(), *text);
     if (!done) return refused(done.error().what, where);
     return {};
@@ -219,8 +219,9 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);
-    return refused("unknown key \"" + std::string(name) + "\"; the nearest is \"" +
-                       nearest(name, known) + "\"; all are listed in docs/reference/settings.md",
+    return refused("unknown key \"" + std::string(name) + "\"; the closest match is \"" +
+                       nearest(name, known) +
+                       "\"; all keys are listed in docs/reference/settings.md",
                    std::string(name));
 }
 
@@ -247,7 +248,7 @@ Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file) 
         return refused("cannot be read", file);
     } catch (const YAML::Exception& fault) {
         return refused(
-            "is not YAML: " + fault.msg + "; write a value that begins with @ or * in quotes",
+            "is not valid YAML: " + fault.msg + "; quote any value that begins with @ or *",
             place(file, fault.mark));
     }
 }

@@ -63,7 +63,8 @@ void SideProgram::start() {
 void SideProgram::ended(const ChildExit& exit) {
     kill_timer_.cancel();
     child_.reset();
-    if (!std::exchange(stopping_, false)) return start_later("ended by itself, " + text_of(exit));
+    if (!std::exchange(stopping_, false))
+        return start_later("exited unexpectedly, " + text_of(exit));
     hooks_.log_line(log::Level::info, spec_.name + ": stopped, " + text_of(exit));
     hooks_.changed();
     for (const auto& then : std::exchange(when_away_, {}))
@@ -77,7 +78,7 @@ void SideProgram::start_later(const std::string& why) {
     if (clock::since_boot() >= started_at_ + spec_.backoff.max) failures_in_a_row_ = 0;
     const Span wait = with_jitter(backoff(spec_.backoff, ++failures_in_a_row_));
     hooks_.log_line(log::Level::warning,
-                    spec_.name + ": " + why + "; started again in " + seconds_of(wait));
+                    spec_.name + ": " + why + "; restarting in " + seconds_of(wait));
     hooks_.changed();
     backing_off_ = true;
     start_timer_.set(wait, [this] {
@@ -99,7 +100,7 @@ void SideProgram::stop(std::function<void()> then) {
         if (!stopping_) return;
         hooks_.log_line(
             log::Level::warning,
-            spec_.name + ": still runs " + seconds_of(spec_.grace) + " after SIGTERM: killed");
+            spec_.name + ": still running " + seconds_of(spec_.grace) + " after SIGTERM: killed");
         static_cast<void>(child_->signal(SIGKILL).has_value());
     });
 }

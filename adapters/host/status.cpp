@@ -197,6 +197,7 @@ Json self_json(const State& state, const StatusExtras& extras) {
     json["certificate"] = extras.certificate.empty() ? Json() : Json(extras.certificate);
     json["etcd_failures"] = state.process.failures;
     json["problems"] = own_problems_json(extras.problems);
+    json["denies_agent"] = std::ranges::any_of(extras.problems, &Problem::serves_clients);
     json["checked_us"] = extras.checked.us;
     json["set_aside"] = set_aside_json(extras.former_data);
     json["backup"] = backup_json(extras.backup);

@@ -11,7 +11,7 @@ std::string unresolved_step(const Facts& facts,
             names += (names.empty() ? "" : ", ") + addresses[ordinal].name;
     if (names.empty()) return "";
     return "fix DNS first: replica " + std::to_string(facts.settings.self.value) +
-           " cannot look up " + names;
+           " cannot resolve " + names;
 }
 
 }  // namespace quorate::host

@@ -23,7 +23,7 @@ Result<void> same_hash(const fs::path& db, Revision at, Revision compacted, std:
     const auto log = revisions::read_log_hash(db);
     if (!log) return tl::unexpected(log.error());
     if (log->hash(at, compacted) != hash)
-        return refused("does not hold what " + whose + " holds", db);
+        return refused("does not match the data that " + whose + " holds", db);
     return {};
 }
 
@@ -34,7 +34,7 @@ Result<void> compare(const fs::path& db, const revisions::Manifest& snapshot) {
     if (content->revision != snapshot.content.revision || content->keys != snapshot.content.keys ||
         content->records != snapshot.content.records)
         return refused("has " + std::to_string(content->keys) + " keys at revision " +
-                           std::to_string(content->revision.value) + ", and its manifest says " +
+                           std::to_string(content->revision.value) + ", but its manifest says " +
                            std::to_string(snapshot.content.keys) + " at " +
                            std::to_string(snapshot.content.revision.value),
                        snapshot.name);

@@ -89,8 +89,8 @@ void limit(CURL* handle, const Request& request, Span deadline) {
 }
 
 std::string why(CURLcode code, const char* details) {
-    if (code == CURLE_OPERATION_TIMEDOUT) return "does not answer in time";
-    if (code == CURLE_WRITE_ERROR) return "answers with more than 1 MiB";
+    if (code == CURLE_OPERATION_TIMEDOUT) return "the request timed out";
+    if (code == CURLE_WRITE_ERROR) return "the response is larger than 1 MiB";
     return *details != '\0' ? details : curl_easy_strerror(code);
 }
 
@@ -124,7 +124,7 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
         curl_easy_setopt(raw, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
     if (request.tls) identify(raw, *request.tls);
     if (request.secure && !leave_tls_to(raw, request.secure))
-        return refused("needs a libcurl that was built with OpenSSL", request.url);
+        return refused("needs libcurl built with OpenSSL", request.url);
     if (request.s3) sign(raw, *request.s3);
     if (!request.ca.empty()) curl_easy_setopt(raw, CURLOPT_CAINFO, request.ca.c_str());
     if (!request.through_proxy) curl_easy_setopt(raw, CURLOPT_NOPROXY, "*");
@@ -153,7 +153,7 @@ Result<std::string> get(const Address& address, Span deadline) {
     auto response = fetch({"http://" + where + address.path}, deadline);
     if (!response) return unavailable(response.error().what, where);
     if (response->status != 200)
-        return unavailable("answers " + std::to_string(response->status), where);
+        return unavailable("returned HTTP " + std::to_string(response->status), where);
     return std::move(response->body);
 }
 

@@ -122,11 +122,12 @@ std::optional<Page> answer_to(std::string_view request, const Serving& serving, 
     if (end > head_bytes_max)
         return request.size() <= head_bytes_max
                    ? std::nullopt
-                   : std::optional(Page{431, "the head of the request is too long\n"});
+                   : std::optional(Page{431, "the request headers are too large\n"});
     const std::string_view head = request.substr(0, end);
     const std::size_t length = length_of_body(head);
     if (length > serving.body_max)
-        return Page{413, "a body has at most " + std::to_string(serving.body_max) + " bytes\n"};
+        return Page{
+            413, "the request body is limited to " + std::to_string(serving.body_max) + " bytes\n"};
     call.body = request.substr(end + end_of_head.size());
     if (call.body.size() < length) return std::nullopt;
     call.body = call.body.substr(0, length);
@@ -135,7 +136,8 @@ std::optional<Page> answer_to(std::string_view request, const Serving& serving, 
     call.path = target.substr(0, target.find_first_of(" ?\r"));
     const bool served =
         call.method == serving.method || (serving.method == "GET" && call.method == "HEAD");
-    return served ? serving.answer(call) : Page{405, "only " + serving.method + "\n"};
+    return served ? serving.answer(call)
+                  : Page{405, "method not allowed; use " + serving.method + "\n"};
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ Result<void> add_records(const Source& source, const Header& header, wire::Chain
     });
     if (!visited || !written) return visited ? written : visited;
     if (due.value != header.last + 1)
-        return refused("record " + number(due) + " is not in the journal any more; try again",
+        return refused("record " + number(due) + " is no longer in the journal; try again",
                        source.owner());
     return {};
 }
@@ -172,7 +172,7 @@ class Exported final : public Source {
         for (std::uint64_t seq = header_.first; seq <= header_.last; ++seq)
             if (auto loaded = load_record(reader, EventSeq{seq}); !loaded) return loaded;
         if (at_ != bytes_.size())
-            return refused("there are bytes after record " + number(last()), where_);
+            return refused("unexpected data after record " + number(last()), where_);
         return {};
     }
 
@@ -236,11 +236,12 @@ Result<void> export_to_file(const Source& source, const fs::path& file, EventSeq
 Result<void> export_to_stream(const Source& source, std::ostream& stream, EventSeq from) {
     auto written = export_as(source, from, [&](std::string_view bytes) -> Result<void> {
         stream.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-        if (!stream) return unavailable("cannot write: the reader is gone", "the stream");
+        if (!stream) return unavailable("cannot write: the reader closed the stream", "the stream");
         return {};
     });
     if (!written) return written;
-    if (!stream.flush()) return unavailable("cannot write: the reader is gone", "the stream");
+    if (!stream.flush())
+        return unavailable("cannot write: the reader closed the stream", "the stream");
     return {};
 }
 
@@ -256,7 +257,7 @@ Result<std::unique_ptr<Source>> open_exported(const fs::path& file) {
     if (!header) return refused("not an exported journal", file.string());
     if (header->format != kExportFormat)
         return refused("exported in format " + std::to_string(header->format) +
-                           ", this binary knows " + std::to_string(kExportFormat),
+                           ", but this binary supports format " + std::to_string(kExportFormat),
                        file.string());
     auto exported = std::make_unique<Exported>(file.string(), *header);
     auto loaded = exported->load(rest_of(in));

@@ -57,7 +57,7 @@ std::uint64_t Journal::syncs() const {
 
 Result<void> Journal::usable() const {
     if (broken_)
-        return refused("an earlier write failed; reopen the journal to see what is there",
+        return refused("an earlier write failed; reopen the journal to see what was written",
                        store_->path);
     return {};
 }

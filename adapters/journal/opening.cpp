@@ -82,7 +82,8 @@ Anchors read_anchors(const Store& store) {
             return anchors;
         }
         const auto& snapshot = std::get<wire::Unframed>(frame);
-        if (snapshot.seq != seq) anchors.fault = damaged("snapshot " + number(seq) + " is moved");
+        if (snapshot.seq != seq)
+            anchors.fault = damaged("snapshot " + number(seq) + " is stored under the wrong key");
         anchors.chains[seq] = snapshot.previous;
         anchors.bytes += at->key().size() + at->value().size();
     }
@@ -116,20 +117,22 @@ Verdict read_records(const Store& store, const Anchors& anchors, Verdict verdict
     std::optional<wire::ChainReader> reader;
     for (; at->Valid(); at->Next()) {
         const auto seq = seq_of(at->key());
-        if (!seq) return damaged("a key in the records is not a number");
+        if (!seq) return damaged("a record key is not a number");
         if (!reader) {
             reader = anchor_of(*seq, anchors);
-            if (!reader) return damaged("the records before record " + number(*seq) + " are gone");
+            if (!reader)
+                return damaged("the records before record " + number(*seq) + " are missing");
             verdict.extent.first = *seq;
         }
         const auto frame = reader->next(view(at->value()));
         if (const auto* error = std::get_if<wire::FrameError>(&frame))
             return fault_at(*seq, *error, *at, std::move(verdict));
         const auto& record = std::get<wire::Unframed>(frame);
-        if (record.seq != *seq) return damaged("record " + number(*seq) + " is moved");
+        if (record.seq != *seq)
+            return damaged("record " + number(*seq) + " is stored under the wrong key");
         const auto anchor = anchors.chains.find(*seq);
         if (anchor != anchors.chains.end() && anchor->second != record.chain)
-            return damaged("snapshot " + number(*seq) + " belongs to another history");
+            return damaged("snapshot " + number(*seq) + " does not match the journal's records");
         verdict.extent.last = *seq;
         verdict.extent.chain = record.chain;
         verdict.extent.content.value += at->key().size() + at->value().size();
@@ -154,8 +157,8 @@ Verdict read_content(const Store& store, std::string owner) {
     const auto& [at, chain] = *anchors.chains.rbegin();
     const bool no_records = verdict.extent.last == EventSeq{0};
     if (!no_records && at > verdict.extent.last)
-        return damaged("the records up to snapshot " + number(at) + " are gone, the last is " +
-                       number(verdict.extent.last));
+        return damaged("the records up to snapshot " + number(at) +
+                       " are missing; the last record is " + number(verdict.extent.last));
     if (no_records) {
         verdict.extent.first = EventSeq{at.value + 1};
         verdict.extent.last = at;
@@ -171,14 +174,15 @@ Verdict inspect(const Store& store) {
     if (has_format.IsNotFound()) {
         auto at = store.records();
         at->SeekToFirst();
-        if (at->Valid()) return damaged("records without a format version");
+        if (at->Valid()) return damaged("the journal has records but no format version");
         Verdict verdict;
         verdict.condition = Condition::fresh;
         return verdict;
     }
     if (!has_format.ok()) return damaged("format version: " + has_format.ToString());
     if (format != std::to_string(kFormat))
-        return newer("it has format " + format + ", this binary knows " + std::to_string(kFormat));
+        return newer("it has format " + format + ", but this binary supports format " +
+                     std::to_string(kFormat));
     std::string owner;
     const Status has_owner = store.db->Get(options, slice(kOwnerKey), &owner);
     if (!has_owner.ok()) return damaged("owner: " + has_owner.ToString());
@@ -245,7 +249,7 @@ void remove_oldest_set_aside(const WorkDirectory& journal) {
 tl::unexpected<Failure> cannot_open(const Status& status, const fs::path& path) {
     if (is_in_use(status))
         return refused("the journal is in use by a running process (" + status.ToString() +
-                           "); stop it first, or read it with open_read_only",
+                           "); stop that process first",
                        path.string());
     return unavailable("cannot open the journal: " + status.ToString(), path.string());
 }
@@ -273,7 +277,7 @@ Result<Found> recover(const fs::path& path, const Status& why) {
     if (!files) return tl::unexpected<Failure>(files.error());
     if (const auto beyond = record_beyond(*files, verdict.extent.last))
         return Found{nullptr, damaged("record " + number(*beyond) +
-                                      " is there, but not those after record " +
+                                      " exists, but there is a gap after record " +
                                       number(verdict.extent.last) + ": " + why.ToString())};
 
     Attempt attempt = open_store(path, Access::read_write, mode);
@@ -288,7 +292,7 @@ Result<Found> recover(const fs::path& path, const Status& why) {
 Result<Found> find(const fs::path& path) {
     const auto files = entries_of(path);
     if (!files) return tl::unexpected<Failure>(files.error());
-    if (lost_its_root(*files)) return Found{nullptr, damaged("its CURRENT file is gone")};
+    if (lost_its_root(*files)) return Found{nullptr, damaged("its CURRENT file is missing")};
 
     Attempt attempt = open_store(path, Access::read_write, WALRecoveryMode::kAbsoluteConsistency);
     if (!attempt.store && is_in_use(attempt.status)) return cannot_open(attempt.status, path);
@@ -335,8 +339,9 @@ Result<void> cut_tail(Store& store, EventSeq seq) {
     Status status = batch.Delete(store.family(kRecords), key_of(seq));
     if (status.ok()) status = write_synced(store, batch);
     if (!status.ok())
-        return unavailable("cannot cut record " + number(seq) + ": " + status.ToString(),
-                           store.path);
+        return unavailable(
+            "cannot truncate the journal at record " + number(seq) + ": " + status.ToString(),
+            store.path);
     return {};
 }
 
@@ -405,7 +410,7 @@ Result<std::string> set_aside(const fs::path& path, std::string_view why, Instan
     const auto target = quorate::set_aside(journal, std::string(why), now);
     if (!target)
         return refused("cannot set the journal aside (" + std::string(why) +
-                           "): " + target.error().what + "; move it away by hand",
+                           "): " + target.error().what + "; move it elsewhere manually",
                        path.string());
     remove_oldest_set_aside(journal);
     return target->string();
@@ -462,7 +467,8 @@ Result<std::unique_ptr<Journal>> open_after(EventSeq at, wire::ChainValue chain,
     if (!error && fs::exists(options.path, error))
         if (auto kept = set_aside(options.path, name_of(Condition::foreign), now); !kept)
             return tl::unexpected<Failure>(kept.error());
-    if (error) return unavailable("cannot look: " + error.message(), options.path.string());
+    if (error)
+        return unavailable("cannot access the journal: " + error.message(), options.path.string());
     auto journal = start_anew(std::move(options), {EventSeq{at.value + 1}, at, chain, Bytes{}});
     if (!journal) return journal;
     if (auto put = (*journal)->put_snapshot(at, state); !put)

@@ -20,7 +20,7 @@ Result<Access> in_cluster() {
     std::string host = variable("KUBERNETES_SERVICE_HOST");
     const std::string port = variable("KUBERNETES_SERVICE_PORT");
     if (host.empty() || port.empty())
-        return refused("is not set; run it in a pod, whose kubelet sets it",
+        return refused("is not set; run this command in a pod, where the kubelet sets the variable",
                        "KUBERNETES_SERVICE_HOST");
     if (host.find(':') != std::string::npos) host = "[" + host + "]";
     std::ifstream space(account / "namespace");

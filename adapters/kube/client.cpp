@@ -114,13 +114,15 @@ std::string to_text(const Resource& resource) {
 }
 
 Failure failure_of(const Answer& answer, const Resource& resource) {
-    std::string what = "the API answered " + std::to_string(answer.status);
+    std::string what = "the API server returned " + std::to_string(answer.status);
     if (answer.body.is_object())
         if (const auto words = answer.body.find("message");
             words != answer.body.end() && words->is_string())
             what = words->get<std::string>();
-    if (answer.status == 403) what += "; grant it in the Role of the chart (templates/rbac.yaml)";
-    if (answer.status == 401) what += "; the token is not accepted: is the service account gone?";
+    if (answer.status == 403)
+        what += "; grant this permission in the chart's Role (templates/rbac.yaml)";
+    if (answer.status == 401)
+        what += "; the token was rejected: check that the service account still exists";
     const bool too_much = answer.status == 429;
     const bool broken = answer.status >= 500;
     return {too_much ? FailureKind::unavailable
@@ -213,7 +215,7 @@ struct Client::Connections {
         Answer answer{static_cast<int>(status), Json::parse(text, nullptr, false),
                       seconds(std::min(retry_after_s, retry_after_s_max))};
         if (answer.body.is_discarded() && answer.ok())
-            return unknown("the answer is not JSON", where);
+            return unknown("the response is not JSON", where);
         return answer;
     }
 

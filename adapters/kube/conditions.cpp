@@ -161,8 +161,8 @@ bool PodConditions::patch(const std::vector<Condition>& conditions) {
 
 void PodConditions::complain(const Failure& failure) {
     if (std::exchange(complained_, failure.what) != failure.what)
-        std::fprintf(stderr, "quorate: conditions of %s are not set: %s\n", failure.where.c_str(),
-                     failure.what.c_str());
+        std::fprintf(stderr, "quorate: cannot set the conditions of %s: %s\n",
+                     failure.where.c_str(), failure.what.c_str());
 }
 
 }  // namespace quorate::kube

@@ -98,14 +98,13 @@ bool Events::write(const Waiting& one) {
     if (answer->status == 429 || answer->status >= 500) return false;
     const std::string why = failure_of(*answer, resource).what;
     if (std::exchange(complained_, why) != why)
-        std::fprintf(stderr, "quorate: an event cannot be created: %s\n", why.c_str());
+        std::fprintf(stderr, "quorate: cannot create an event: %s\n", why.c_str());
     return true;
 }
 
 Json Events::object_of(const Waiting& one, const std::string& name) {
     std::string text = one.notice.text;
-    if (one.left_out > 0)
-        text += " (" + std::to_string(one.left_out) + " before it are left out here)";
+    if (one.left_out > 0) text += " (" + std::to_string(one.left_out) + " earlier events omitted)";
     if (text.size() > text_bytes_most) text.resize(text_bytes_most);
     const std::string at = micro_time(one.at);
     return {

@@ -56,8 +56,8 @@ Result<void> take(const fs::path& dir, const std::optional<Authority>& own,
     if (!own || pki::follows(in_secret, *own)) return pki::write_authority(dir, in_secret);
     if (pki::follows(*own, in_secret)) return {};
     return refused("belongs to a different certificate authority than " + to_text(resource) +
-                       "; put the Secret back that this volume was made with, or move the "
-                       "directory away to take the new one",
+                       "; restore the Secret that this volume was created with, or move this "
+                       "directory elsewhere to use the new CA",
                    dir);
 }
 
@@ -69,7 +69,7 @@ Result<Authority> authority_in(const Json& secret, const std::string& where) {
     for (const Kept& kept : always) {
         auto text = text_at(data, kept.key);
         if (!text || text->empty())
-            return refused("is missing or not base64; put a copy of the Secret back",
+            return refused("is missing or not base64; restore the Secret from a copy",
                            where + ", data." + kept.key);
         authority.*kept.text = std::move(*text);
     }
@@ -105,8 +105,8 @@ Result<void> may_make_authority(const Client& client, const Names& names, Span d
     if (answer->status == 404) return {};
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, record));
     return unavailable(
-        "is gone, and the cluster exists; an agent whose volume holds the authority "
-        "writes it again within a minute, or put a copy back",
+        "is missing, but the cluster exists; an agent with the CA on its volume recreates the "
+        "Secret within a minute; otherwise restore it from a copy",
         to_text(authority_secret_of(names)));
 }
 
@@ -148,7 +148,7 @@ Result<void> take_authority(const Client& client, const Names& names, const fs::
     const auto in_secret = authority_from(client.get(resource, Read::quorum, deadline), resource);
     if (!in_secret) return tl::unexpected(in_secret.error());
     if (!*in_secret)
-        return refused("is gone; an agent that starts puts it back", to_text(resource));
+        return refused("is missing; the next agent to start recreates it", to_text(resource));
     const auto own = pki::read_authority(dir);
     if (!own) return tl::unexpected(own.error());
     return take(dir, *own, **in_secret, resource);

@@ -83,7 +83,7 @@ Result<Desired> desired_in(const Json& statefulset, const Names& names) {
     const Json& wanted = field(statefulset, "/spec/replicas");
     const Json replicas = wanted.is_null() ? Json(1) : wanted;
     if (!replicas.is_number_integer() || replicas < 0 || replicas > limits::replicas_max)
-        return refused("spec.replicas: " + replicas.dump() + "; there are at most " +
+        return refused("spec.replicas: " + replicas.dump() + "; the maximum is " +
                            std::to_string(limits::replicas_max) + ": scale it down",
                        where);
     return Desired{replicas.get<std::uint32_t>(),
@@ -233,7 +233,8 @@ Result<void> ObjectStore::write_lease(const Lease& before, const std::string& ho
     auto answer = before.object.is_null() ? client_->create(resource, object, deadline_)
                                           : client_->replace(resource, object, deadline_);
     if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 409) return refused("another client changed it first", to_text(resource));
+    if (answer->status == 409)
+        return refused("was modified concurrently by another client", to_text(resource));
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
     saw_holder(holder);
     return {};

@@ -11,8 +11,8 @@ namespace {
 
 // A person wrote the file. `quorate scale` would have to guess the other field.
 auto wrong(const std::string& what, const std::filesystem::path& path) {
-    return refused(what + R"(; write what is wanted, such as {"policy":"parallel","replicas":3})",
-                   path);
+    return refused(
+        what + R"(; specify the desired state, such as {"policy":"parallel","replicas":3})", path);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ Result<Content> read(const std::filesystem::path& path) {
     if (!*text) return content;
     const auto json = nlohmann::json::parse(**text, nullptr, false);
     if (!json.is_object() || !json.value("fence", nlohmann::json()).is_number_unsigned())
-        return refused("is not a lease; move it away while no agent runs", path);
+        return refused("is not a valid lease file; stop all agents, then move it elsewhere", path);
     content.fence = Fence{json.at("fence").get<std::uint64_t>()};
     content.boot = text_field(json, "/boot");
     content.expires = Instant{number_field(json, "/expires_us")};

@@ -138,7 +138,7 @@ Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
     if (!record) return refused(why, where);
     if (record->revision > revision_max)
         return refused("revision: " + std::to_string(record->revision.value) +
-                           " is higher than any that agents write",
+                           " is too high to have been written by an agent",
                        where);
     return record;
 }

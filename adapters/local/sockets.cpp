@@ -26,8 +26,8 @@ std::string octal(mode_t mode) {
 std::string why_not_private(const fs::path& dir) {
     struct stat found {};
     if (::lstat(dir.c_str(), &found) != 0) return std::generic_category().message(errno);
-    if (S_ISLNK(found.st_mode)) return "is a link";
-    if (!S_ISDIR(found.st_mode)) return "is no directory";
+    if (S_ISLNK(found.st_mode)) return "is a symlink";
+    if (!S_ISDIR(found.st_mode)) return "is not a directory";
     if (found.st_uid != ::geteuid()) return "belongs to user " + std::to_string(found.st_uid);
     if ((found.st_mode & 0777) != 0700) return "has mode " + octal(found.st_mode) + ", not 0700";
     return {};
@@ -55,7 +55,7 @@ Result<void> check_socket_directory(const Layout& layout) {
     const auto dir = outside(layout);
     if (!dir || layout.sockets_fit()) return {};
     if (const std::string why = why_not_private(*dir); !why.empty())
-        return refused(why + "; sockets there could be another user's: remove " +
+        return refused(why + "; its sockets could belong to another user: remove " +
                            layout.sockets().string() + " and run quorate up again",
                        *dir);
     return {};
@@ -70,10 +70,10 @@ Result<void> ensure_socket_directory(const Layout& layout) {
         return check_socket_directory(layout);
     std::string made = place_for(layout) / "quorate-XXXXXX";
     if (::mkdtemp(made.data()) == nullptr)  // with mode 0700
-        return refused("cannot be made: " + std::generic_category().message(errno), made);
+        return refused("cannot be created: " + std::generic_category().message(errno), made);
     fs::remove(layout.sockets(), error);
     fs::create_directory_symlink(made, layout.sockets(), error);
-    if (error) return refused("cannot be made: " + error.message(), layout.sockets());
+    if (error) return refused("cannot be created: " + error.message(), layout.sockets());
     return {};
 }
 

@@ -11,7 +11,7 @@ struct BackupMetrics::Families {
     prometheus::Gauge& time(const std::string& name, const std::string& help) {
         return prometheus::BuildGauge()
             .Name(name)
-            .Help(help + ", in seconds since 1970; 0: never")
+            .Help(help + ", as Unix time in seconds; 0 if never")
             .Register(registry)
             .Add({});
     }
@@ -20,11 +20,11 @@ struct BackupMetrics::Families {
     prometheus::Gauge& snapshot =
         time("quorate_backup_snapshot_timestamp_seconds", "when the last snapshot was taken");
     prometheus::Gauge& stored = time("quorate_backup_stored_timestamp_seconds",
-                                     "time up to which all changes are in the store");
+                                     "time up to which all changes have been backed up");
     prometheus::Gauge& proven = time("quorate_backup_proven_timestamp_seconds",
                                      "when the backup's hash last matched a member's");
     prometheus::Gauge& drill = time("quorate_backup_drill_timestamp_seconds",
-                                    "when a drill last restored the newest snapshot");
+                                    "when a restore drill of the newest snapshot last succeeded");
     prometheus::Gauge& drill_failed = prometheus::BuildGauge()
                                           .Name("quorate_backup_drill_failed")
                                           .Help("1 when the last restore drill failed")
@@ -32,12 +32,12 @@ struct BackupMetrics::Families {
                                           .Add({});
     prometheus::Gauge& snapshot_size = prometheus::BuildGauge()
                                            .Name("quorate_backup_snapshot_bytes")
-                                           .Help("size of the last snapshot in the store")
+                                           .Help("size of the last snapshot in the backup store")
                                            .Register(registry)
                                            .Add({});
     prometheus::Counter& bytes = prometheus::BuildCounter()
                                      .Name("quorate_backup_stored_bytes_total")
-                                     .Help("bytes written to the store")
+                                     .Help("bytes written to the backup store")
                                      .Register(registry)
                                      .Add({});
 };

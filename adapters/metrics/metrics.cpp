@@ -24,26 +24,29 @@ struct Metrics::Families {
     std::shared_ptr<prometheus::Registry> registry = std::make_shared<prometheus::Registry>();
     prometheus::Labels label;
 
-    prometheus::Gauge& ready =
-        gauge("quorate_ready",
-              "1 when this member serves linearizable reads and its content is not in doubt");
-    prometheus::Gauge& etcd_running = gauge("quorate_etcd_running", "1 while the etcd child runs");
+    prometheus::Gauge& ready = gauge("quorate_ready",
+                                     "1 when this member serves linearizable reads and its data is "
+                                     "not suspected of being inconsistent");
+    prometheus::Gauge& etcd_running =
+        gauge("quorate_etcd_running", "1 while the etcd process is running");
     prometheus::Gauge& etcd_exits =
-        gauge("quorate_etcd_exits", "exits of etcd since the agent started");
+        gauge("quorate_etcd_exits", "number of times etcd has exited since the agent started");
     prometheus::Gauge& authority =
         gauge("quorate_authority", "1 while this agent may change membership");
-    prometheus::Gauge& parked = gauge("quorate_parked", "1 while the agent waits for a person");
+    prometheus::Gauge& parked =
+        gauge("quorate_parked", "1 while the agent waits for manual intervention");
     prometheus::Gauge& desired = gauge("quorate_desired_replicas", "desired number of replicas");
-    prometheus::Gauge& peers_silent =
-        gauge("quorate_peers_silent_seconds",
-              "time since the last report from another agent, if other replicas are desired");
-    prometheus::Gauge& event = gauge("quorate_event_seq", "number of the last journaled event");
+    prometheus::Gauge& peers_silent = gauge(
+        "quorate_peers_silent_seconds",
+        "time since the last report from another agent, if the cluster should have other replicas");
+    prometheus::Gauge& event =
+        gauge("quorate_event_seq", "sequence number of the last event in the journal");
     prometheus::Family<prometheus::Counter>& rules =
-        counters("quorate_rules_total", "rules taken, by id and verdict");
+        counters("quorate_rules_total", "rules applied, by ID and verdict");
     prometheus::Family<prometheus::Counter>& commands =
         counters("quorate_commands_total", "commands issued, by name");
     prometheus::Family<prometheus::Counter>& peer_reports =
-        counters("quorate_peer_reports_total", "reports of other agents, by replica");
+        counters("quorate_peer_reports_total", "reports received from other agents, by replica");
     prometheus::Family<prometheus::Counter>& peer_refusals =
         counters("quorate_peer_reports_refused_total",
                  "reports between agents that were refused, by reason");
@@ -79,7 +82,7 @@ void Metrics::peers_silent(Span since) {
 }
 
 void Metrics::control_plane_is(bool running, std::uint32_t exits) {
-    families_->gauge("quorate_control_plane_running", "1 while the control plane runs")
+    families_->gauge("quorate_control_plane_running", "1 while the control plane is running")
         .Set(running ? 1 : 0);
     families_
         ->gauge("quorate_control_plane_exits",
@@ -92,7 +95,7 @@ void Metrics::certificate_ends(const std::string& name, Instant wall) {
     labels["certificate"] = name;
     prometheus::BuildGauge()
         .Name("quorate_certificate_expires_timestamp_seconds")
-        .Help("when the certificate expires, in seconds since 1970")
+        .Help("when the certificate expires, as Unix time in seconds")
         .Register(*families_->registry)
         .Add(labels)
         .Set(static_cast<double>(wall.us) / 1e6);

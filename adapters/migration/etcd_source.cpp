@@ -52,12 +52,13 @@ class EtcdSource final : public Source {
             return change.revision > reached_;
         });
         if (!last_.is_still(std::span(changes->begin(), fresh)))
-            return refused("went back to an older state", name_);
+            return refused("was rolled back to an older state", name_);
         News news;
         for (auto change = fresh; change != changes->end(); ++change) {
             if (change->revision.value > reached_.value + 1)
-                return refused("gave no changes of revision " + std::to_string(reached_.value + 1),
-                               name_);
+                return refused(
+                    "returned no changes for revision " + std::to_string(reached_.value + 1),
+                    name_);
             reached_ = change->revision;
             last_.add(*change);
             if (change->lease != 0 && leases_.insert(change->lease).second)

@@ -27,7 +27,7 @@ class KineSource final : public Source {
         if (auto connected = connect(); !connected) return connected;
         const auto found = database_->number("SELECT count(*) FROM kine WHERE id = 0");
         return found ? run_all(database_->dialect().check_rights)
-                     : refused("holds no table of kine: " + found.error().what, name_);
+                     : refused("has no kine table: " + found.error().what, name_);
     }
 
     std::string name() const override { return name_; }
@@ -71,7 +71,7 @@ class KineSource final : public Source {
         const auto closed = is_closed();
         if (!closed) return tl::unexpected(closed.error());
         if (!*closed)
-            return refused("another client dropped the triggers that refuse writes", name_);
+            return refused("another client dropped the triggers that block writes", name_);
         return persist<Revision>(longest_restart, [&] { return newest(); });
     }
     Result<void> reopen() override {
@@ -157,11 +157,12 @@ class KineSource final : public Source {
         const auto compacted = revisions::compacted_by_kine(*database_);
         if (!compacted) return compacted;
         // A key that was deleted and compacted in the meantime has left no row.
-        if (*compacted > reached_) return refused("was compacted beyond what was copied", name_);
+        if (*compacted > reached_)
+            return refused("was compacted past the last copied revision", name_);
         if (is_new_) {
             const auto continues = log_.continues(*database_, reached_);
             if (!continues) return tl::unexpected(continues.error());
-            if (!*continues) return refused("went back to an older state", name_);
+            if (!*continues) return refused("was rolled back to an older state", name_);
             is_new_ = false;
         }
         Revision last = reached_;

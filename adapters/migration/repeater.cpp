@@ -23,16 +23,17 @@ template <class T>
 tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer) {
     if (const auto* no = std::get_if<Refused>(&answer))
         return may_pass(no->refusal) ? unavailable(no->text, new_etcd)
-                                     : refused("does not take a change: " + no->text, new_etcd);
+                                     : refused("rejected a change: " + no->text, new_etcd);
     const auto* unclear = std::get_if<Unknown>(&answer);
     return unavailable(unclear != nullptr ? unclear->text : "does not answer", new_etcd);
 }
 
 tl::unexpected<Failure> changed_by_another(Revision now, Revision expected) {
-    return refused("is at revision " + std::to_string(now.value) + " instead of " +
-                       std::to_string(expected.value) +
-                       "; another client writes to it, which must wait until the migration is done",
-                   new_etcd);
+    return refused(
+        "is at revision " + std::to_string(now.value) + " instead of " +
+            std::to_string(expected.value) +
+            "; another client is writing to it; stop that client until the migration is done",
+        new_etcd);
 }
 
 // Of the whole cluster. A status is taken before its linearizable read, so the first may be stale.
@@ -40,7 +41,7 @@ Result<Revision> current_revision(etcd::Client& target) {
     if (target.status(call_deadline).serves)
         if (const MemberStatus status = target.status(call_deadline); status.answers)
             return status.revision;
-    return unavailable("does not serve", new_etcd);
+    return unavailable("is not serving requests", new_etcd);
 }
 
 bool is_read_back(etcd::Client& target, const etcd::Change& change) {
@@ -176,15 +177,17 @@ Result<void> Repeater::compare_hashes(etcd::Client& target) {
     const auto own =
         std::async(std::launch::async, [&] { return log_.hash(reached_, assumed); }).share();
     // After its linearizable read, also a follower has applied every write.
-    if (!target.status(call_deadline).serves) return unavailable("does not serve", new_etcd);
+    if (!target.status(call_deadline).serves)
+        return unavailable("is not serving requests", new_etcd);
     // Of "now": for the newest revision by its number, Client::hash reads the whole store twice.
     const auto answer = target.hash(Revision{}, hash_deadline);
     const auto* said = std::get_if<ContentHash>(&answer);
     if (said == nullptr) return failure_of(answer);
     if (said->revision > reached_) return changed_by_another(said->revision, reached_);
     if (said->revision < reached_)
-        return refused("lacks the changes after revision " + std::to_string(said->revision.value),
-                       new_etcd);
+        return refused(
+            "is missing the changes after revision " + std::to_string(said->revision.value),
+            new_etcd);
     const auto is_equal = [&](const ContentHash& theirs) {
         compacted_ = theirs.compact_revision;
         const auto expected = compacted_ == assumed ? own.get() : log_.hash(reached_, compacted_);
@@ -197,9 +200,8 @@ Result<void> Repeater::compare_hashes(etcd::Client& target) {
     said = std::get_if<ContentHash>(&by_number);
     if (said == nullptr) return failure_of(by_number);
     if (is_equal(*said)) return {};
-    return refused(
-        "has other content than the source at revision " + std::to_string(reached_.value),
-        new_etcd);
+    return refused("differs from the source at revision " + std::to_string(reached_.value),
+                   new_etcd);
 }
 
 }  // namespace quorate::migration

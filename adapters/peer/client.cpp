@@ -29,8 +29,8 @@ http::Request request_to(const Address& address) {
 std::optional<std::string> not_the_peer(const Shown& shown, Ordinal peer) {
     if (shown.distrust) return in_words(*shown.distrust, shown.names);
     if (agent_named(shown.names) == peer) return std::nullopt;
-    return listed(shown.names) + " answers where the agent of replica " +
-           std::to_string(peer.value) + " was expected; check what its address resolves to";
+    return listed(shown.names) + " responded instead of the agent of replica " +
+           std::to_string(peer.value) + "; check what that replica's address resolves to";
 }
 
 }  // namespace
@@ -77,7 +77,8 @@ struct Client::Wire {
             response.body.size() > letter_size_max ? std::nullopt : from_wire(response.body);
         if (!letter || letter->from != peer || letter->to != self ||
             letter->answers != own.sequence || of_other_clusters(letter->report, own))
-            return refused("the answer is from the wrong agent or for a different report", where());
+            return refused("the response is from the wrong agent or for a different report",
+                           where());
         return std::move(*letter);
     }
 
@@ -95,7 +96,7 @@ struct Client::Wire {
                       },
                       [this](const std::string& alert) {
                           why_not = "the remote agent rejects this agent's certificate (" + alert +
-                                    "); the log of that agent says why";
+                                    "); see that agent's log for the reason";
                       }};
     http::Client http;
 };

@@ -54,11 +54,12 @@ const char* name_of(Doubt doubt) {
 const char* meaning_of(Doubt doubt) {
     switch (doubt) {
         case Doubt::other_authority:
-            return "the certificate is not signed by this cluster's authority; give both agents "
-                   "the files of one pki; if they have them, another program connects";
+            return "the certificate is not signed by this cluster's CA; give both agents "
+                   "certificates from the same CA; if they already have them, another program is "
+                   "connecting";
         case Doubt::expired:
-            return "the certificate is not valid at this time; renew it (quorate up does when it "
-                   "starts), or set the clock right";
+            return "the certificate is expired or not yet valid; renew it (quorate up does so "
+                   "at startup), or correct the clock";
         case Doubt::stranger:
             return "the certificate belongs to this cluster, but not to an agent; an agent needs "
                    "the agent-N.crt of its own replica";
@@ -66,11 +67,11 @@ const char* meaning_of(Doubt doubt) {
             return "the sender's replica does not match its certificate; give each agent the "
                    "agent-N.crt of its own replica";
         case Doubt::other_addressee:
-            return "it was meant for another replica; check what that replica's address resolves "
-                   "to";
+            return "the report was meant for another replica; check what that replica's address "
+                   "resolves to";
         case Doubt::other_lineage:
-            return "it comes from another cluster; stop that agent, or let it read this cluster's "
-                   "record";
+            return "the report comes from another cluster; stop the sending agent, or point it at "
+                   "this cluster's record";
         case Doubt::replayed:
             return "this report, or a later one, was already received; another program is "
                    "replaying reports";

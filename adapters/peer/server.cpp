@@ -28,7 +28,7 @@ Result<void> make_room(const std::filesystem::path& socket) {
     std::error_code error;
     std::filesystem::create_directories(socket.parent_path(), error);
     if (!error) std::filesystem::remove(socket, error);
-    if (error) return unavailable("no room for a socket: " + error.message(), socket);
+    if (error) return unavailable("cannot prepare the socket path: " + error.message(), socket);
     return {};
 }
 
@@ -56,14 +56,14 @@ struct Server::Running {
     bool believes(const Shown& shown) const {
         if (!shown.distrust && agent_named(shown.names)) return true;
         const Distrust why =
-            shown.distrust.value_or(Distrust{Doubt::stranger, "not the certificate of an agent"});
+            shown.distrust.value_or(Distrust{Doubt::stranger, "not an agent certificate"});
         handlers.doubted(why.doubt, in_words(why, shown.names));
         return false;
     }
 
     http::Page answer(const http::Call& call) {
         const auto letter = call.path == letters_path ? from_wire(call.body) : std::nullopt;
-        if (!letter) return {400, "this is not a report of an agent"};
+        if (!letter) return {400, "the request is not an agent report"};
         // In this order: the answer contains only what was known before this report.
         auto own = handlers.report();
         if (!own) return {503, "the cluster record is not known yet"};
@@ -82,8 +82,8 @@ struct Server::Running {
 
     http::Page doubted(Doubt doubt, const Letter& letter,
                        const std::vector<std::string>& names) const {
-        const std::string what = "a report of replica " + std::to_string(letter.from.value) +
-                                 " to replica " + std::to_string(letter.to.value) + " by " +
+        const std::string what = "a report from replica " + std::to_string(letter.from.value) +
+                                 " to replica " + std::to_string(letter.to.value) + ", sent by " +
                                  listed(names) + ": " + meaning_of(doubt);
         handlers.doubted(doubt, what);
         return {403, what};

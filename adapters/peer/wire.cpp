@@ -32,8 +32,7 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
     auto text = read_file(path);
     if (!text) return tl::unexpected(text.error());
     if (!*text || (*text)->empty())
-        return refused("a file of the agent's certificate is missing or empty; quorate up makes it",
-                       path);
+        return refused("this agent TLS file is missing or empty; quorate up creates it", path);
     return std::move(**text);
 }
 
@@ -67,10 +66,8 @@ Result<Pem> read(const Files& files, End end) {
     auto key = read_pem(files.key);
     if (!key) return tl::unexpected(key.error());
     if (!belong_together(*cert, *key))
-        return refused(
-            "the key does not belong to the certificate beside it; put back the one "
-            "that does",
-            files.key);
+        return refused("the key does not match its certificate; restore the matching key",
+                       files.key);
     if (const auto distrusted = distrust(*cert, *ca, end))
         return refused(distrusted->cause + ": " + meaning_of(distrusted->doubt), files.cert);
     return Pem{std::move(*ca), std::move(*cert), std::move(*key)};

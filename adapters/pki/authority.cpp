@@ -53,13 +53,13 @@ Result<std::string> headed_by(const std::string& key, const std::string& certifi
         return signing && belong_together(one.get(), signing.get());
     });
     if (own == all.end())
-        return refused("no trusted certificate belongs to its key", the_authority);
+        return refused("no trusted certificate matches the CA key", the_authority);
     std::rotate(all.begin(), own, own + 1);
     return joined(all, all.size());
 }
 
 tl::unexpected<Failure> not_now(const char* wanted) {
-    return refused(std::string("is not in the stage for this step; ") + wanted, the_authority);
+    return refused(std::string("is not ready for this rotation step; ") + wanted, the_authority);
 }
 
 }  // namespace
@@ -76,7 +76,8 @@ Result<Authority> make_authority(std::optional<Instant> now) {
 }
 
 Result<Authority> trust_next(const Authority& authority, std::optional<Instant> now) {
-    if (stage_of(authority) != Stage::settled) return not_now("another one is being replaced");
+    if (stage_of(authority) != Stage::settled)
+        return not_now("a CA rotation is already in progress");
     auto made = make_pair(now);
     if (!made) return tl::unexpected(made.error());
     Authority next = authority;
@@ -87,8 +88,7 @@ Result<Authority> trust_next(const Authority& authority, std::optional<Instant> 
 }
 
 Result<Authority> sign_by_next(const Authority& authority) {
-    if (stage_of(authority) != Stage::next_is_trusted)
-        return not_now("no new authority is trusted yet");
+    if (stage_of(authority) != Stage::next_is_trusted) return not_now("no new CA is trusted yet");
     Authority next = authority;
     next.former_key = std::exchange(next.key, std::exchange(next.next_key, ""));
     auto certificates = headed_by(next.key, next.certificates);
@@ -99,7 +99,7 @@ Result<Authority> sign_by_next(const Authority& authority) {
 }
 
 Result<Authority> forget_former(const Authority& authority) {
-    if (stage_of(authority) != Stage::next_signs) return not_now("no former authority is trusted");
+    if (stage_of(authority) != Stage::next_signs) return not_now("there is no old CA to remove");
     auto in_order = headed_by(authority.key, authority.certificates);
     if (!in_order) return tl::unexpected(in_order.error());
     std::vector<Certificate> trusted = certificates_in(*in_order);

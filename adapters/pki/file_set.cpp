@@ -21,7 +21,7 @@ constexpr std::array named_parts = {"key", "crt"};  // in this order: see link_n
 
 Result<void> write_part(const fs::path& path, const Part& part) {
     if (auto written = replace_file(path, part.text); !written || part.mode == 0600) return written;
-    if (::chmod(path.c_str(), part.mode) != 0) return failed("change the mode", errno, path);
+    if (::chmod(path.c_str(), part.mode) != 0) return failed("change the permissions", errno, path);
     return sync(path);
 }
 
@@ -44,7 +44,7 @@ Result<void> put_link(const fs::path& link, const fs::path& target) {
     fs::remove(next, error);
     fs::create_symlink(target, next, error);
     if (!error) fs::rename(next, link, error);
-    if (error) return failed("make a link", error.value(), link);
+    if (error) return failed("create a symlink", error.value(), link);
     return {};
 }
 

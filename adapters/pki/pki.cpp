@@ -28,8 +28,8 @@ tl::unexpected<Failure> system_failed(const char* what, int error, const fs::pat
 
 tl::unexpected<Failure> damaged(const std::string& what, const fs::path& path) {
     return refused(what +
-                       "; restore the file from a copy, or move the whole directory away to "
-                       "have a new authority made (members that run keep the old one)",
+                       "; restore the file from a copy, or move the whole directory elsewhere to "
+                       "generate a new CA (running members keep the old CA)",
                    path);
 }
 
@@ -47,7 +47,7 @@ Result<void> check_names(const Names& names, const fs::path& dir) {
     if (names.empty()) return refused("a peer certificate needs at least one name", dir);
     for (const std::string& name : names)
         if (!is_address(name) && !is_dns_name(name))
-            return refused("neither a DNS name nor an address: \"" + name + "\"", dir);
+            return refused("neither a DNS name nor an IP address: \"" + name + "\"", dir);
     return {};
 }
 
@@ -62,7 +62,7 @@ fs::path whole_path(const fs::path& dir) {
 Result<std::string> text_in(const fs::path& path) {
     auto text = read_file(path);
     if (!text) return tl::unexpected(text.error());
-    if (!*text) return damaged("a file of the certificate authority is missing", path);
+    if (!*text) return damaged("a CA file is missing", path);
     return std::move(**text);
 }
 
@@ -87,7 +87,7 @@ Result<Identity> identity_of(const fs::path& dir, const std::string& file) {
         if (!found.certificate && belong_together(one.get(), found.key.get()))
             found.certificate = std::move(one);
     if (!found.certificate)
-        return damaged("the key does not belong to its certificate", key_of(dir, file));
+        return damaged("the key does not match its certificate", key_of(dir, file));
     return found;
 }
 
@@ -153,7 +153,8 @@ Result<bool> is_good(const fs::path& dir, const Leaf& leaf, const Signer& signer
     X509* certificate = found->certificate.get();
     const bool trusted = signer_of(certificate, signer.trusted) != nullptr;
     if (!trusted && signer_of(certificate, signer.former) == nullptr)
-        return damaged("the certificate is not signed by ca.crt beside it", crt_of(dir, leaf.file));
+        return damaged("the certificate is not signed by the ca.crt in its directory",
+                       crt_of(dir, leaf.file));
     const bool complete =
         std::all_of(leaf.names.begin(), leaf.names.end(),
                     [&](const std::string& name) { return covers(certificate, name); });
@@ -166,8 +167,7 @@ Result<void> ensure_leaves(const fs::path& dir, const std::vector<Leaf>& leaves,
     const fs::path whole = whole_path(dir);
     const Instant at = now.value_or(clock::wall());
     std::error_code error;
-    if (!fs::exists(whole, error))
-        return damaged("a file of the certificate authority is missing", crt_of(whole, "ca"));
+    if (!fs::exists(whole, error)) return damaged("a CA file is missing", crt_of(whole, "ca"));
     const auto turn = take_turn(whole);
     if (!turn) return tl::unexpected(turn.error());
     const auto signer = signer_in(whole, at);
@@ -198,12 +198,12 @@ std::optional<Role> role_of(X509* certificate) {
 }
 
 std::string purpose_of(const std::string& file, X509* certificate) {
-    if (file == "ca") return "signs the others";
+    if (file == "ca") return "signs the other certificates";
     const auto role = role_of(certificate);
-    if (!role) return "not made by quorate";
-    if (*role == Role::peer) return "etcd, for its clients and members";
-    if (*role == Role::client) return "clients of etcd";
-    return "an agent, for the other agents";
+    if (!role) return "not issued by quorate";
+    if (*role == Role::peer) return "etcd server and peer connections";
+    if (*role == Role::client) return "etcd clients";
+    return "connections between agents";
 }
 
 // "peer" for peer.crt, in the order of names.

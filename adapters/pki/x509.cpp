@@ -164,9 +164,9 @@ std::string openssl_text() {
 Result<Identity> issue(const Order& order, const std::string& where) {
     Identity made;
     made.key.reset(EVP_EC_gen("P-256"));
-    if (!made.key) return refused("cannot make a key: " + openssl_text(), where);
+    if (!made.key) return refused("cannot generate a key: " + openssl_text(), where);
     made.certificate = signed_certificate(order, made.key.get());
-    if (!made.certificate) return refused("cannot make a certificate: " + openssl_text(), where);
+    if (!made.certificate) return refused("cannot create a certificate: " + openssl_text(), where);
     return made;
 }
 

@@ -181,7 +181,8 @@ Result<Started> start(Spec& spec) {
     if (!pidfd) {
         const int error = errno;
         kill_and_reap(pid);
-        return cannot("watch the child (Linux 5.4 is needed)", error, spec.program.string());
+        return cannot("monitor the child process (requires Linux 5.4 or later)", error,
+                      spec.program.string());
     }
     if (output->read) ::fcntl(output->read.get(), F_SETFL, O_NONBLOCK);
     return Started{pid, std::move(pidfd), std::move(output->read)};
@@ -190,7 +191,7 @@ Result<Started> start(Spec& spec) {
 Result<void> record(const Spec& spec, pid_t pid) {
     if (spec.pid_file.empty()) return {};
     const auto process = identify(pid);
-    if (!process) return refused("/proc does not show the child", spec.program.string());
+    if (!process) return refused("/proc does not list the child process", spec.program.string());
     return write_pid_file(spec.pid_file, *process);
 }
 
@@ -311,7 +312,8 @@ Result<std::unique_ptr<Child>> Child::spawn(Loop& loop, Spec spec, OnExit on_exi
         running->alive = false;
         running->close();
         if (!recorded) return tl::unexpected<Failure>(recorded.error());
-        return unavailable("cannot watch the child: " + error_text(error), spec.program.string());
+        return unavailable("cannot monitor the child process: " + error_text(error),
+                           spec.program.string());
     }
     if (running->output.is_open()) running->read_output();
     running->wait_for_end();
@@ -333,7 +335,7 @@ std::vector<std::string> Child::last_lines() const { return running_->tail.lines
 
 Result<void> Child::signal(int number) {
     const std::string where = "process " + std::to_string(running_->pid);
-    if (!running_->alive) return refused("it has ended", where);
+    if (!running_->alive) return refused("has already exited", where);
     if (::kill(running_->pid, number) != 0)
         return cannot("send signal " + std::to_string(number), errno, where);
     if (number == SIGTERM || number == SIGINT) running_->asked_to_stop = true;
@@ -363,13 +365,14 @@ Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace) {
         // The pidfd comes first: after that, a pid that passes to another process is noticed.
         const Fd pidfd = open_pidfd(recorded->pid);
         const std::string where = "process " + std::to_string(recorded->pid);
-        if (!pidfd && errno != ESRCH) return cannot("inspect the leftover child", errno, where);
+        if (!pidfd && errno != ESRCH) return cannot("inspect the leftover process", errno, where);
         if (pidfd && identify(recorded->pid) == recorded) {
             if (!kill_by(pidfd, SIGKILL) && errno != ESRCH)
-                return cannot("stop the leftover child", errno, where);
+                return cannot("stop the leftover process", errno, where);
             if (!wait_until_gone(pidfd, grace))
                 return unavailable(
-                    "the leftover child got SIGKILL and is still there; it may hang in I/O", where);
+                    "the leftover process still exists after SIGKILL; it may be stuck in I/O",
+                    where);
             stopped = true;
         }
     }

@@ -24,9 +24,10 @@ constexpr std::streamoff read_at_once = 64 << 10;
 // The cause is in errno, from the call that failed.
 tl::unexpected<Failure> unreadable(const std::filesystem::path& path) {
     const std::string cause = std::generic_category().message(errno);
-    return refused("cannot be read: " + cause +
-                       "; repair it, or move it away: the next start of etcd begins a new one",
-                   path);
+    return refused(
+        "cannot be read: " + cause +
+            "; repair it, or move it elsewhere: a new log is created when etcd next starts",
+        path);
 }
 
 // The end of the file with at least `lines` line feeds before its last character, or all of it.

@@ -75,9 +75,8 @@ class Request {
         if (auto open = listen(); !open) return tl::unexpected(open.error());
         signals_.listen([this](int number) { pass_on(number); });
         patience_.set(spec_.patience, [this] {
-            end(refused(
-                "the container of the control plane does not answer; see kubectl describe pod",
-                spec_.dir));
+            end(refused("the control plane container is not responding; see kubectl describe pod",
+                        spec_.dir));
         });
         look_later();
         loop_.run();
@@ -155,7 +154,7 @@ class Request {
                 case Reception::message:
                     return end(Ending{report.status, report.signal});
                 case Reception::end:
-                    return end(refused("the container of the control plane has ended", spec_.dir));
+                    return end(refused("the control plane container has exited", spec_.dir));
             }
         });
     }

@@ -73,7 +73,7 @@ class Database final : public Reader {
     Result<void> write(std::string_view bytes) override {
         if (!file_) {
             if (std::exchange(search_.found, true))
-                return damaged("holds more than one snapshot; unpack the right one");
+                return damaged("holds more than one snapshot; extract the one you need");
             auto file = etcd::SnapshotFile::create(search_.to);
             if (!file) return tl::unexpected(file.error());
             file_ = std::move(*file);
@@ -118,7 +118,7 @@ class Kine final : public Reader {
     Result<void> finish() override {
         if (auto written = file_->finish(); !written) return written;
         if (std::exchange(search_.found, true))
-            return damaged("holds more than one snapshot; unpack the right one");
+            return damaged("holds more than one snapshot; extract the one you need");
         auto read = read_kine(copy_.path(), search_.to);
         return read ? read : damaged(read.error(), "");
     }
@@ -141,7 +141,8 @@ class Keys {
 
     Result<void> add(const std::string& key, const std::string& value) {
         if (!writer_) {
-            if (std::exchange(search_.found, true)) return damaged("holds a snapshot and keys");
+            if (std::exchange(search_.found, true))
+                return damaged("contains both a snapshot and individual keys");
             writer_.emplace(search_.to);
         }
         ++last_.value;
@@ -231,7 +232,7 @@ class Zip final : public Reader {
         };
         constexpr std::size_t deflated = 8;
         if (number(8) != deflated)
-            return damaged("is a zip whose first file is not compressed; unpack it first");
+            return damaged("is a zip archive whose first file is not compressed; unpack it first");
         const std::size_t size = fixed_size + number(26) + number(28);  // with name and extras
         if (header_.size() < size) return {};
         header_left_ = 0;
@@ -239,10 +240,10 @@ class Zip final : public Reader {
     }
 
     Result<void> finish() override {
-        if (header_left_ != 0) return damaged("is damaged: its end is missing");
+        if (header_left_ != 0) return damaged("is damaged: the file is truncated");
         // The last record counts the files: APPNOTE.TXT 4.3.16
         if (end_.starts_with("PK\x05\x06") && end_.substr(10, 2) != std::string_view("\x01\0", 2))
-            return damaged("is a zip with several files; unpack the right one");
+            return damaged("is a zip archive with several files; extract the one you need");
         return file_.finish();
     }
 
@@ -263,7 +264,7 @@ class Encrypted final : public Reader {
     Result<void> write(std::string_view bytes) override {
         if (!age_) {
             if (search_.private_key.empty())
-                return damaged("is encrypted; name the file of the private key with --identity");
+                return damaged("is encrypted; specify the private key file with --identity");
             auto started = store::ProgramFilter::start(
                 {"age", "--decrypt", "--identity", search_.private_key.string()},
                 [this](std::string_view plain) { return content_.write(plain); });
@@ -308,7 +309,7 @@ class Archive final : public Reader {
     Result<void> take(std::string_view content) {
         if (file_) return file_->write(content);
         if (text_.size() + content.size() > value_max)
-            return damaged("has a value of more than 64 MiB: " + name_);
+            return damaged("contains a value larger than 64 MiB: " + name_);
         text_ += content;
         return {};
     }
@@ -319,7 +320,7 @@ class Archive final : public Reader {
         if (name_ == "/vcluster/snapshot/revision") keys_.compacted_at(text_);
         if (name_ != "/vcluster/snapshot/skipkeys") return {};
         const auto unfit = nlohmann::json::parse(text_, nullptr, false);
-        if (!unfit.is_object()) return damaged("is damaged: its list of keys to leave out");
+        if (!unfit.is_object()) return damaged("is damaged: its list of keys to skip is malformed");
         for (const auto& [key, ignored] : unfit.items())
             search_.unfit.insert(key);
         return {};
@@ -406,7 +407,7 @@ Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
     search.private_key = private_key;
     File file(search, 0);
     auto read = read_to_its_end(backup, file);
-    if (read && !search.found) read = damaged("holds no snapshot of etcd");
+    if (read && !search.found) read = damaged("contains no etcd snapshot");
     if (read && !search.unfit.empty()) read = leave_out(search.unfit, to);
     if (read) return {};
     std::error_code ignored;  // it may have been complete before the rest was found to be damaged

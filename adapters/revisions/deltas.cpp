@@ -104,7 +104,8 @@ Result<std::string> read_text(store::ObjectStore& store, const std::string& obje
 
 std::string bytes_in(const Json& object, const char* key) {
     const auto bytes = from_base64(object.value(key, ""));
-    if (!bytes) throw Json::other_error::create(500, std::string(key) + " is no base64", &object);
+    if (!bytes)
+        throw Json::other_error::create(500, std::string(key) + " is not valid base64", &object);
     return *bytes;
 }
 
@@ -209,7 +210,7 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
         later.begin(), later.end(), [](const Part& a, const Part& b) { return a.last < b.last; });
     if (newest != later.end() && newest->last > done.revision)
         done.note = "changes after revision " + std::to_string(done.revision.value) +
-                    " are missing, and what follows them cannot be used";
+                    " are missing, so later changes cannot be used";
     if (!chain.empty()) {
         Merge merge(base.path(), content->revision, done.revision);
         if (auto begun = merge.begin(); !begun) return tl::unexpected(begun.error());
@@ -261,7 +262,7 @@ Result<FromDeltas> fetch_with_deltas(store::ObjectStore& store, const fs::path& 
         if (std::erase_if(deltas, [&](const Part& one) { return one.object == why.where; }) == 0)
             fulls.erase(fulls.begin());
     }
-    return refused(notes.empty() ? "holds no Full-*" : notes, "the store");
+    return refused(notes.empty() ? "contains no full snapshot (Full-*)" : notes, "the store");
 }
 
 }  // namespace quorate::revisions

@@ -24,7 +24,7 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
     if (!done) return done;
     if (found == "ok") return {};
     return refused(
-        "it is damaged, or state.db-wal beside it was copied at a different time: " + found, file);
+        "the file is damaged, or its state.db-wal was copied at a different time: " + found, file);
 }
 
 // Writes one batch of changes on another thread while the next one is read.
@@ -112,7 +112,7 @@ Result<void> read_kine(const fs::path& file, const fs::path& to) {
     if (!database) return tl::unexpected(database.error());
     auto read = read_rows(**database, file, to);
     if (!read && read.error().where == file)
-        return refused("cannot be read as a database of kine: " + read.error().what, file);
+        return refused("cannot be read as a kine database: " + read.error().what, file);
     return read;
 }
 

@@ -128,7 +128,7 @@ class KineWriter {
 
 Result<KineContent> write_kine(const std::filesystem::path& snapshot,
                                const std::filesystem::path& to) {
-    if (present(to)) return refused("exists already; name a new file", to);
+    if (present(to)) return refused("already exists; specify a new file", to);
     const Scratch unfinished(to.string() + ".unfinished");
     if (auto made = replace_file(unfinished.path(), ""); !made) return tl::unexpected(made.error());
     Result<KineContent> written;

@@ -52,7 +52,7 @@ Result<Manifest> parse_manifest(const std::string& text, const std::string& wher
     try {
         const int written = json.at("format").get<int>();
         if (written != format && written != format_without_hash)
-            return refused("is a snapshot of a newer release of quorate", where);
+            return refused("was written by a newer release of quorate", where);
         if (written == format && json.at(own_hash) != hash_of(json))
             return refused("is a damaged manifest", where);
         Manifest manifest;

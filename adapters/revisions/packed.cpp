@@ -50,8 +50,7 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to) {
     if (packed.encrypted && private_key.empty())
-        return refused("is encrypted; name the file of the private key with --identity",
-                       packed.object);
+        return refused("is encrypted; specify the private key file with --identity", packed.object);
     store::Unpacker unpacker(to);
     const store::Sink unpack = [&](std::string_view bytes) { return unpacker.write(bytes); };
     std::unique_ptr<store::ProgramFilter> age;

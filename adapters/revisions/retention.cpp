@@ -82,7 +82,7 @@ Result<void> set(Retention& keep, std::string_view name, std::string_view value)
 
 Result<Retention> parse_retention(std::string_view text) {
     Retention keep;
-    if (text.empty()) return refused("names no rule, such as last=3", "retention");
+    if (text.empty()) return refused("needs at least one rule, such as last=3", "retention");
     while (!text.empty()) {
         const std::string_view one = text.substr(0, text.find(','));
         text.remove_prefix(std::min(one.size() + 1, text.size()));
@@ -105,8 +105,8 @@ std::vector<std::string> reasons_to_keep(const std::vector<Taken>& all, const Re
         for (std::size_t i = all.size(); i-- > 0;)
             if (all[i].*is) return add(reasons[i], reason);
     };
-    keep_newest(&Taken::proven, "newest proven");
-    keep_newest(&Taken::drilled, "newest drilled");
+    keep_newest(&Taken::proven, "newest verified");
+    keep_newest(&Taken::drilled, "newest restored by a drill");
     return reasons;
 }
 

@@ -86,7 +86,7 @@ Result<void> set(Schedule& schedule, const Field& field, const std::string& text
         const auto bits = bits_of(field, part);
         if (!bits)
             return refused("must be from " + std::to_string(field.min) + " to " +
-                               std::to_string(field.max) + ", or such as 1-5, 1,3 or */2",
+                               std::to_string(field.max) + ", or a pattern such as 1-5, 1,3 or */2",
                            std::string(field.name) + " \"" + text + "\"");
         schedule.*field.bits |= *bits;
     }
@@ -116,7 +116,7 @@ bool names(const Schedule& schedule, const std::tm& time) {
 Result<Schedule> parse_schedule(std::string_view text) {
     Schedule schedule;
     if (const auto span = parse_span(text)) {
-        if (span->us <= 0) return refused("must be longer", std::string(text));
+        if (span->us <= 0) return refused("must be greater than zero", std::string(text));
         schedule.every = *span;
         return schedule;
     }
@@ -128,7 +128,7 @@ Result<Schedule> parse_schedule(std::string_view text) {
         std::error_code error;
         const std::filesystem::path all = "/usr/share/zoneinfo";
         if (!std::filesystem::is_regular_file(all / schedule.zone, error))
-            return refused("is not a time zone in " + all.string() + ", of Debian's package tzdata",
+            return refused("is not a time zone in " + all.string() + " (Debian package tzdata)",
                            schedule.zone);
     }
     for (const Shorthand& one : shorthands)
@@ -139,14 +139,15 @@ Result<Schedule> parse_schedule(std::string_view text) {
         words.push_back(word);
     if (words.size() != std::size(fields))
         return refused(
-            "is not a schedule; write 6h, @daily, or minute, hour, day, month and weekday as in "
-            "cron",
+            "is not a schedule; use 6h, @daily, or a cron expression (minute, hour, day, month, "
+            "weekday)",
             "\"" + std::string(text) + "\"");
     for (std::size_t i = 0; i < words.size(); ++i)
         if (auto done = set(schedule, fields[i], words[i]); !done)
             return tl::unexpected(done.error());
     schedule.is_either_day = !is_any(words[2]) && !is_any(words[4]);
-    if (!ever_comes(schedule)) return refused("never comes", "\"" + std::string(text) + "\"");
+    if (!ever_comes(schedule))
+        return refused("never matches any date", "\"" + std::string(text) + "\"");
     return schedule;
 }
 

@@ -51,10 +51,11 @@ Result<std::optional<Proof>> prove(etcd::Client& member, const LogHash& log, con
     const auto own = log.hash(content.revision, said->compact_revision);
     if (!own) return std::optional<Proof>();
     if (*own != said->hash)
-        return refused("the snapshot differs from the member at revision " +
-                           std::to_string(content.revision.value) +
-                           "; nothing was kept; see whether the members' content differs",
-                       name);
+        return refused(
+            "the snapshot differs from the member at revision " +
+                std::to_string(content.revision.value) +
+                "; the snapshot was discarded; check whether the members' data is consistent",
+            name);
     return std::optional(Proof{said->hash, said->compact_revision});
 }
 
@@ -116,9 +117,9 @@ const store::Object* find(const std::vector<store::Object>& sorted, const std::s
 Result<void> check_data(const Manifest& manifest, const std::vector<store::Object>& all) {
     const std::string name = data_object(manifest);
     const store::Object* data = find(all, name);
-    if (data == nullptr) return refused("is missing; its manifest is still there", name);
+    if (data == nullptr) return refused("is missing, but its manifest still exists", name);
     if (data->size == manifest.size) return {};
-    return refused("has " + std::to_string(data->size) + " bytes, and its manifest says " +
+    return refused("has " + std::to_string(data->size) + " bytes, but its manifest says " +
                        std::to_string(manifest.size),
                    name);
 }

@@ -151,8 +151,9 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
                 if (!is_kept) static_cast<void>((*files)->remove(piece.object).has_value());
             if (!pieces.empty())
                 sent.left.push_back({FailureKind::refused,
-                                     is_kept ? "wait until the store has this snapshot again"
-                                             : "were deleted, because the store lacks the snapshot",
+                                     is_kept
+                                         ? "are held back until the store has this snapshot again"
+                                         : "were deleted, because the store lacks the snapshot",
                                      "changes after " + base});
             continue;
         }

@@ -69,7 +69,7 @@ class EntryReader {
         return {};
     }
     Result<void> finish() const {
-        if (!ended_ || !rest_.empty()) return refused("is cut off", object_);
+        if (!ended_ || !rest_.empty()) return refused("is truncated", object_);
         return {};
     }
 
@@ -152,7 +152,7 @@ struct Chain {
         }
         if (is_cut && revision == last())
             point.note = "changes after revision " + std::to_string(revision.value) +
-                         " are missing, and what follows them cannot be used";
+                         " are missing, so later changes cannot be used";
         return point;
     }
     // The newest point up to this time.
@@ -165,11 +165,10 @@ struct Chain {
                                         [&](const Piece& piece) { return piece.last > reached; });
         if (later != pieces.end() && time >= point.complete_at + usual_delay)
             point.note = "this is the state as of " + utc_text(point.complete_at) +
-                         "; the next changes are known only as of " + utc_text(later->complete_at);
+                         "; the next restore point is " + utc_text(later->complete_at);
         if (reached == last())
             point.note = "the newest change before that time is from " +
-                         utc_text(point.complete_at) +
-                         "; if anything was written after it, it is missing";
+                         utc_text(point.complete_at) + "; any later writes are missing";
         return point;
     }
 };
@@ -359,8 +358,8 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
         const auto before = before_deletion(store, chains, moment.deleted_key, private_key);
         if (!before) return tl::unexpected(before.error());
         if (*before) return **before;
-        return refused("has no change that deletes " + moment.deleted_key +
-                           "; the newest change there is from " + utc_text(newest.complete_at),
+        return refused("contains no deletion of " + moment.deleted_key +
+                           "; its newest change is from " + utc_text(newest.complete_at),
                        "the store");
     }
     if (moment.time != Instant{}) {
@@ -378,11 +377,11 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
             return chain.at(moment.revision);
         if (chain.last() < moment.revision) nearest = std::max(nearest, chain.last());
     }
-    return refused(
-        "does not reach revision " + std::to_string(moment.revision.value) +
-            (nearest == Revision{} ? ""
-                                   : "; the nearest before it is " + std::to_string(nearest.value)),
-        "the store");
+    return refused("has no restore point at revision " + std::to_string(moment.revision.value) +
+                       (nearest == Revision{}
+                            ? ""
+                            : "; the closest earlier revision is " + std::to_string(nearest.value)),
+                   "the store");
 }
 
 Result<void> fetch_point(store::ObjectStore& store, const Point& point, const fs::path& to,

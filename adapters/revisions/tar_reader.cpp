@@ -106,7 +106,7 @@ Result<void> TarReader::write(std::string_view bytes) {
 }
 
 Result<void> TarReader::finish() const {
-    if (!ended_) return refused("the end of the archive is missing", of_tar);
+    if (!ended_) return refused("the archive is truncated", of_tar);
     return {};
 }
 
@@ -117,7 +117,7 @@ Result<void> TarReader::begin_entry() {
         return {};
     }
     const auto size = number_of(header, size_field);
-    if (!size || !is_whole(header)) return refused("an entry of the archive is damaged", of_tar);
+    if (!size || !is_whole(header)) return refused("an archive entry is damaged", of_tar);
     const char type = header[type_at];
     kind_ = type == '0' || type == '\0' ? Kind::file
             : type == 'L'               ? Kind::long_name
@@ -137,7 +137,7 @@ Result<void> TarReader::take(std::string_view content) {
     if (kind_ == Kind::file) return see_.content(content);
     if (kind_ == Kind::ignored) return {};
     if (text_.size() + content.size() > tar_text_max)
-        return refused("an entry of the archive has a name that is too long", of_tar);
+        return refused("an archive entry has a name that is too long", of_tar);
     text_ += content;
     return {};
 }

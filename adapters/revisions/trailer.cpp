@@ -18,7 +18,7 @@ Result<void> write_trailer(const std::filesystem::path& snapshot, std::uint64_t 
     for (std::uint64_t left = size; left > 0;) {
         const std::size_t next = std::min<std::uint64_t>(left, piece.size());
         if (!file.read(piece.data(), static_cast<std::streamsize>(next)))
-            return refused("cannot be read to its end", snapshot);
+            return refused("cannot be read completely", snapshot);
         hash.add({piece.data(), next});
         left -= next;
     }

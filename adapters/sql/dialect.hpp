@@ -31,6 +31,6 @@ struct Dialect {
 
 // What kine reports when it writes to a table that is closed.
 inline constexpr const char* closed_message =
-    "this database was migrated to etcd by quorate, and takes no more changes";
+    "this database was migrated to etcd by quorate and no longer accepts writes";
 
 }  // namespace quorate::sql

@@ -72,14 +72,14 @@ Result<MariaDbAddress> parse(const std::string& text) {
     std::smatch part;
     if (!std::regex_match(text, part, form))
         return refused(
-            "is malformed; write mysql://USER@HOST:3306/DATABASE, and ?tls=true or "
-            "?tls=skip-verify behind it where the server needs TLS",
-            "the address of MySQL");
+            "is malformed; use mysql://USER@HOST:3306/DATABASE, and append ?tls=true or "
+            "?tls=skip-verify if the server requires TLS",
+            "the MySQL address");
     if (part[2].matched)
         return refused(
-            "holds a password, which other users of this machine can see; write it to a file for "
-            "--password-file, or set MYSQL_PWD",
-            "the address of MySQL");
+            "contains a password, which other users of this machine can see; use --password-file, "
+            "or set MYSQL_PWD",
+            "the MySQL address");
     MariaDbAddress address;
     address.user = part[1];
     address.socket = part[3];
@@ -207,8 +207,9 @@ class MariaDb final : public Connection {
         const std::string what = mysql_error(connection_.get());
         if (code == no_trigger)
             return refused(
-                "its binary log forbids triggers, which must refuse writes at the end; as an "
-                "administrator run: SET GLOBAL log_bin_trust_function_creators = 1",
+                "binary logging prevents creating the triggers that block writes at the end of the "
+                "migration; as an administrator run: SET GLOBAL log_bin_trust_function_creators = "
+                "1",
                 address_);
         if (code == lock_timeout)
             return refused("a transaction keeps table kine locked; find it with SHOW PROCESSLIST",

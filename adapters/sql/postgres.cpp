@@ -17,7 +17,7 @@ constexpr const char* await_inserts = R"(DO $$ DECLARE writer text; BEGIN
         WHILE EXISTS (SELECT FROM pg_locks
                       WHERE virtualtransaction = writer AND relation = 'kine'::regclass) LOOP
             IF clock_timestamp() > now() + interval '1 minute' THEN
-                RAISE EXCEPTION 'a transaction has written to table kine and does not end; look for it in pg_stat_activity';
+                RAISE EXCEPTION 'a transaction has written to table kine and is still open; look for it in pg_stat_activity';
             END IF;
             PERFORM pg_sleep(0.002);
         END LOOP;
@@ -66,7 +66,7 @@ const Dialect& postgres_dialect() {
     return dialect;
 }
 
-constexpr const char* address_name = "the address of PostgreSQL";
+constexpr const char* address_name = "the PostgreSQL address";
 
 // The messages of libpq have several lines.
 std::string in_one_line(std::string_view text) {
@@ -134,8 +134,8 @@ class Postgres final : public Connection {
             if (option->val == nullptr && name == "dbname") set("dbname", "kubernetes");  // as kine
             if (option->val != nullptr && name.ends_with("password"))
                 return refused(
-                    "holds a password, which other users of this machine can see; write it to a "
-                    "file for --password-file, or set PGPASSWORD",
+                    "contains a password, which other users of this machine can see; use "
+                    "--password-file, or set PGPASSWORD",
                     address_name);
         }
         if (!password.empty()) set("password", password.c_str());

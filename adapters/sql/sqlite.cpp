@@ -70,9 +70,10 @@ class Sqlite final : public Connection {
         std::error_code error;
         const fs::path log = file_.string() + "-wal";
         if (is_fixed && fs::exists(log, error) && fs::file_size(log, error) > 0)
-            return refused("its newest rows are in " + log.filename().string() +
-                               ", which can only be read where files can be written: copy both",
-                           file_);
+            return refused(
+                "its newest rows are in " + log.filename().string() +
+                    ", which can only be read in a writable directory; copy both files to one",
+                file_);
         sqlite3* opened = nullptr;
         const int mode = access == Access::read ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
         const std::string fixed = "file:" + escaped(file_) + "?immutable=1";
@@ -90,7 +91,8 @@ class Sqlite final : public Connection {
     using Connection::run;
     Result<void> run(const std::string& statement, const See& see) override {
         // It would still be read, while others use the new one.
-        if (inode() != opened_) return refused("was replaced by another file meanwhile", file_);
+        if (inode() != opened_)
+            return refused("was replaced by another file while it was open", file_);
         sqlite3_stmt* prepared = nullptr;
         if (sqlite3_prepare_v2(database_.get(), statement.c_str(), -1, &prepared, nullptr) !=
             SQLITE_OK)

@@ -44,20 +44,20 @@ class Directory final : public ObjectStore {
     Result<void> read(const std::string& name, const Sink& to) override {
         std::ifstream file(path_ / name, std::ios::binary);
         std::error_code error;
-        if (!file && !fs::is_directory(path_, error)) return unavailable("is away", path_);
-        if (!file) return refused("there is no such object", path_ / name);
+        if (!file && !fs::is_directory(path_, error)) return unavailable("is unavailable", path_);
+        if (!file) return refused("the object does not exist", path_ / name);
         std::vector<char> piece(1 << 20);
         while (file) {
             file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
             const auto size = static_cast<std::size_t>(file.gcount());
             if (auto taken = to({piece.data(), size}); !taken) return taken;
         }
-        return file.eof() ? Result<void>() : refused("cannot be read to its end", path_ / name);
+        return file.eof() ? Result<void>() : refused("cannot be read completely", path_ / name);
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         const fs::path path = path_ / name;
-        if (present(path)) return refused("exists already", path);
+        if (present(path)) return refused("already exists", path);
         auto file = FileWriter::create(path, path.string() + std::string(unfinished));
         if (!file) return tl::unexpected(file.error());
         return std::make_unique<FileUpload>(std::move(*file));
@@ -66,7 +66,7 @@ class Directory final : public ObjectStore {
     Result<void> remove(const std::string& name) override {
         std::error_code error;
         if (!fs::remove(path_ / name, error) && !error)
-            return refused("there is no such object", path_ / name);
+            return refused("the object does not exist", path_ / name);
         if (error) return failed("delete", error.value(), path_ / name);
         return sync(path_);
     }
@@ -86,7 +86,7 @@ Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& url) {
     std::error_code error;
     if (!fs::is_directory(path, error))
         return refused(fs::exists(path, error)
-                           ? "is no directory"
+                           ? "is not a directory"
                            : "does not exist; create it, or mount the disk for it first",
                        path);
     return std::make_unique<Directory>(fs::absolute(path));
@@ -94,14 +94,15 @@ Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& url) {
 
 Result<std::unique_ptr<ObjectStore>> open_in_pod(const std::string& url) {
     if (std::getenv("KUBERNETES_SERVICE_HOST") == nullptr)
-        return refused("is a directory of a pod; outside of it, use kubectl quorate snapshot", url);
+        return refused(
+            "is a directory inside a pod; from outside the pod, use kubectl quorate snapshot", url);
     const fs::path path = url.substr(in_pod.size());
     if (!path.is_absolute())
         return refused("needs an absolute path, such as container:///backups", url);
     std::error_code error;
     if (fs::is_directory(path, error) && on_one_mount(path, "/"))
-        return refused("is not on a volume and would be lost with the container; mount one there",
-                       url);
+        return refused(
+            "is not on a volume and would be lost with the container; mount a volume there", url);
     return open_directory(path);
 }
 

@@ -56,7 +56,7 @@ Inflater::Inflater(Wrapping wrapping, Sink to)
 Inflater::~Inflater() = default;
 
 Result<void> Inflater::write(std::string_view bytes) {
-    if (!parts_->ready) return refused("no memory to decompress", place);
+    if (!parts_->ready) return refused("not enough memory to decompress", place);
     while (!bytes.empty()) {
         if (parts_->ended) {
             if (!parts_->may_go_on || bytes.front() != first_of_gzip) return {};
@@ -74,7 +74,7 @@ Result<void> Inflater::write(std::string_view bytes) {
 }
 
 Result<void> Inflater::finish() {
-    if (!parts_->ended) return refused("the end of the compressed data is missing", place);
+    if (!parts_->ended) return refused("the compressed data is truncated", place);
     return {};
 }
 

@@ -114,7 +114,7 @@ Result<void> Unpacker::write(std::string_view bytes) {
 }
 
 Result<void> Unpacker::finish() {
-    if (parts_->wanted != 0) return refused("the end of the compressed data is missing", "zstd");
+    if (parts_->wanted != 0) return refused("the compressed data is truncated", "zstd");
     return {};
 }
 

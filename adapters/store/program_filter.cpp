@@ -41,7 +41,7 @@ struct ProgramFilter::Parts {
     Result<void> spawn(const std::vector<std::string>& command) {
         program = command.front();
         if (!input.open() || !output.open() || !errors.open())
-            return failed("make a channel", errno, program);
+            return failed("create a communication channel", errno, program);
         std::vector<char*> arguments;
         for (const std::string& word : command)
             arguments.push_back(const_cast<char*>(word.c_str()));  // posix_spawn wants it so
@@ -73,7 +73,7 @@ struct ProgramFilter::Parts {
                                         pollfd{bytes.empty() ? -1 : input.fd(), POLLOUT, 0}};
             if (::poll(ready.data(), ready.size(), -1) < 0) {
                 if (errno == EINTR) continue;
-                return failed("wait for it", errno, program);
+                return failed("wait for the process", errno, program);
             }
             if (ready[1].revents != 0) read_complaint();
             if (ready[0].revents != 0)
@@ -114,7 +114,7 @@ struct ProgramFilter::Parts {
         std::string_view nothing;
         if (auto read = turn(nothing, true); !read) return read;
         auto ended = await();
-        return ended ? refused("ended before it had read everything", program) : ended;
+        return ended ? refused("exited before reading all of its input", program) : ended;
     }
 
     Result<void> await() {

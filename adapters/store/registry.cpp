@@ -79,7 +79,7 @@ class Repository {
         const Json first = errors.empty() ? Json::object() : errors.front();
         const std::string code = first.value("code", "");
         const std::string what =
-            "answers " + std::to_string(answer.status) +
+            "returned HTTP " + std::to_string(answer.status) +
             (code.empty() ? "" : " " + code + ": " + first.value("message", ""));
         if (answer.status == 401 || answer.status == 403)
             return refused(what + "; log in with docker login, and check this user's permissions",
@@ -150,7 +150,7 @@ class Repository {
     std::string name_;
     bool logged_in_ = false;
     std::string authorization_;  // a header; empty: the registry is open to everyone
-    PatientClient client_{access_.server, "check the name of the registry and the network"};
+    PatientClient client_{access_.server, "check the registry name and the network"};
 };
 
 // One blob, in parts when it is large.
@@ -301,7 +301,7 @@ class Registry final : public ObjectStore {
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         const auto answer = repository_.ask({.method = "HEAD", .path = "manifests/" + name});
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("exists already", repository_.place(name));
+        if (answer->status == 200) return refused("already exists", repository_.place(name));
         if (answer->status != 404) return repository_.refusal(name, *answer);
         return std::make_unique<ArtifactUpload>(repository_, name);
     }
@@ -321,7 +321,7 @@ class Registry final : public ObjectStore {
     Result<http::Response> manifest_of(const std::string& name) {
         auto answer = repository_.ask({.method = "GET", .path = "manifests/" + name});
         if (answer && answer->status == 404)
-            return refused("there is no such object", repository_.place(name));
+            return refused("the object does not exist", repository_.place(name));
         if (answer && answer->status != 200) return repository_.refusal(name, *answer);
         return answer;
     }
@@ -346,7 +346,8 @@ Result<std::unique_ptr<ObjectStore>> open_registry(const std::string& url) {
         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz"
                                "0123456789._-/") != std::string::npos)
         return refused(
-            "names no repository; use oci://registry/repository, in lower case and without a tag",
+            "does not specify a valid repository; use oci://registry/repository, in lower case and "
+            "without a tag",
             url);
     auto access = find_registry_access(path.substr(0, slash));
     if (!access) return tl::unexpected(access.error());

@@ -76,7 +76,7 @@ class Bucket {
         if (!answer) return tl::unexpected(answer.error());
         if (answer->status / 100 == 2) return {};
         return answer->status == 404 && !says(*answer, "NoSuchBucket")
-                   ? refused("there is no such object", place(name))
+                   ? refused("the object does not exist", place(name))
                    : refusal(name, *answer);
     }
 
@@ -84,12 +84,12 @@ class Bucket {
         const Xml xml = parsed(answer.body);
         const auto code = xml.get<std::string>("Error.Code", "");
         const auto message = xml.get<std::string>("Error.Message", "");
-        const std::string what = "answers " + std::to_string(answer.status) +
+        const std::string what = "returned HTTP " + std::to_string(answer.status) +
                                  (code.empty() ? "" : " " + code) +
                                  (message.empty() ? "" : ": " + message);
-        if (code == "NoSuchBucket") return refused("there is no such bucket; create it", bucket_);
+        if (code == "NoSuchBucket") return refused("the bucket does not exist; create it", bucket_);
         if (answer.status == 401 || answer.status == 403)
-            return refused(what + "; check the key and its permissions", place(name));
+            return refused(what + "; check the access key and its permissions", place(name));
         if (answer.status == 301 || code == "AuthorizationHeaderMalformed")
             return refused(what + "; set AWS_REGION to the bucket's region", place(name));
         return answer.status >= 500 ? unavailable(what, place(name)) : refused(what, place(name));
@@ -177,7 +177,7 @@ class PartsUpload final : public Upload {
         if (auto begun = done(answer); !begun) return begun;
         const auto id =
             parsed(answer->body).get<std::string>("InitiateMultipartUploadResult.UploadId", "");
-        if (id.empty()) return refused("answers without an UploadId", bucket_.place(name_));
+        if (id.empty()) return refused("the response has no UploadId", bucket_.place(name_));
         id_ = escaped(id, false);
         return {};
     }
@@ -238,7 +238,7 @@ class S3 final : public ObjectStore {
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         const auto answer = bucket_.ask(name, {"HEAD"});
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("exists already", bucket_.place(name));
+        if (answer->status == 200) return refused("already exists", bucket_.place(name));
         if (answer->status != 404) return bucket_.refusal(name, *answer);
         return std::make_unique<PartsUpload>(bucket_, name);
     }
@@ -260,13 +260,13 @@ Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
     const std::string path = url.substr(std::string_view("s3://").size());
     const std::string bucket = path.substr(0, path.find('/'));
     std::string prefix = path.substr(std::min(bucket.size() + 1, path.size()));
-    if (bucket.empty()) return refused("names no bucket; use s3://bucket/prefix", url);
+    if (bucket.empty()) return refused("does not specify a bucket; use s3://bucket/prefix", url);
     if (bucket.find_first_not_of(
             "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_") !=
         std::string::npos)
         return refused(
-            "has no valid name for a bucket; keys are in AWS_ACCESS_KEY_ID and "
-            "AWS_SECRET_ACCESS_KEY, not here",
+            "has an invalid bucket name; credentials belong in AWS_ACCESS_KEY_ID and "
+            "AWS_SECRET_ACCESS_KEY, not in the URL",
             url);
     if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
     auto access = find_s3_access();

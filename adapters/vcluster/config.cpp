@@ -57,8 +57,9 @@ constexpr Switch switches[] = {
 // Exactly one store may be on.
 Result<Store> read_store(const File& file) {
     const Path stores = "controlPlane.backingStore";
-    const std::string way_on = " Quorate does not run; its etcd takes over that data: set " +
-                               embedded_etcd + ".enabled: true";
+    const std::string way_on =
+        " Quorate does not run; to migrate its data to Quorate's etcd, set " + embedded_etcd +
+        ".enabled: true";
     std::vector<std::string> on;
     Store store = Store::embedded_etcd;
     const auto is_on = [&](const char* path) {
@@ -76,11 +77,12 @@ Result<Store> read_store(const File& file) {
     if (on.size() > 1)
         return refused_at(file, stores, named + " are true; only one store may be enabled");
     if (on.empty())
-        return refused_at(file, stores,
-                          "no store is on, which means the embedded database, that" + way_on);
+        return refused_at(
+            file, stores,
+            "no store is enabled, so the default is the embedded database, which" + way_on);
     if (on.front() == "database.embedded")
         return refused_at(file, stores + ".database.embedded.enabled",
-                          "true: the embedded database, that" + way_on + " instead of it");
+                          "true selects the embedded database, which" + way_on + " instead");
     return store;
 }
 
@@ -147,10 +149,9 @@ std::vector<std::string> warnings_of(const Config& config) {
                            " replicas tolerate no more failures than " +
                            std::to_string(config.replicas - 1) + " do; choose an odd number");
     if (!config.persistent)
-        warnings.push_back(
-            stateful_set +
-            ".persistence.volumeClaim.enabled: false: a pod that is deleted loses its "
-            "data, and so does the cluster when a majority is");
+        warnings.push_back(stateful_set +
+                           ".persistence.volumeClaim.enabled: false: a deleted pod loses its data, "
+                           "and the cluster loses its data if a majority of pods is deleted");
     return warnings;
 }
 

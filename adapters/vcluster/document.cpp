@@ -71,7 +71,7 @@ Result<nlohmann::json> mapping(Reading& reading, const YAML::Node& node, const P
     std::unordered_set<std::string> seen;
     for (const auto& entry : node) {
         const std::string at = place(reading.where, entry.first.Mark());
-        if (!entry.first.IsScalar()) return refused("a key is not a plain word", at);
+        if (!entry.first.IsScalar()) return refused("a key is not a simple string", at);
         const std::string& key = entry.first.Scalar();
         const Path entry_path = below(path, key);
         if (!seen.insert(key).second) return refused(entry_path + ": appears twice; keep one", at);
@@ -101,7 +101,7 @@ Result<nlohmann::json> value_of(Reading& reading, const YAML::Node& node, const 
     if (++reading.values > values_max)
         return refused("holds more than " + std::to_string(values_max) + " values", at);
     if (depth > depth_max)
-        return refused("is deeper than " + std::to_string(depth_max) + " levels", at);
+        return refused("is nested deeper than " + std::to_string(depth_max) + " levels", at);
     if (node.IsMap()) return mapping(reading, node, path, depth);
     if (node.IsSequence()) return list(reading, node, path, depth);
     if (node.IsScalar()) return scalar(node);
@@ -185,9 +185,9 @@ Result<std::string> read_text(const std::filesystem::path& file) {
     std::error_code error;
     if (std::filesystem::is_directory(file, error)) return refused("is a directory", file);
     std::ifstream stream(file, std::ios::binary);
-    if (!stream) return refused("cannot be read; is the path right?", file);
+    if (!stream) return refused("cannot be read; check the path", file);
     std::string text{std::istreambuf_iterator<char>(stream), {}};
-    if (stream.bad()) return refused("cannot be read to its end", file);
+    if (stream.bad()) return refused("cannot be read completely", file);
     return text;
 }
 
@@ -197,7 +197,7 @@ Result<Document> parse_yaml(std::string_view text, std::string_view where) {
     try {
         const std::string bytes(text);
         if (holds_more_than_one(bytes))
-            return refused("holds content after the end of its first document; keep one document",
+            return refused("has content after the first YAML document; keep only one document",
                            file);
         const YAML::Node root = YAML::Load(bytes);
         if (root.IsNull()) return Document{};
@@ -208,7 +208,7 @@ Result<Document> parse_yaml(std::string_view text, std::string_view where) {
         reading.document.value = *std::move(value);
         return std::move(reading.document);
     } catch (const YAML::Exception& fault) {
-        return refused("is not YAML: " + fault.msg, place(where, fault.mark));
+        return refused("is not valid YAML: " + fault.msg, place(where, fault.mark));
     }
 }
 

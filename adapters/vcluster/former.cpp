@@ -132,8 +132,8 @@ class Conversion {
         std::replace(pointer.begin(), pointer.end(), '.', '/');
         json& at = value_[json::json_pointer(pointer)];
         if (!at.is_null() && at != value)
-            conflict_ = from + ": " + value.dump() + " is not what " + to + " says, " + at.dump() +
-                        "; leave out one of them";
+            conflict_ = from + ": " + value.dump() + " conflicts with " + to + ", which is " +
+                        at.dump() + "; remove one of them";
         at = value;
     }
 
@@ -143,14 +143,14 @@ class Conversion {
         for (const auto& [section, value] : document_.value.items())
             if (!value_.contains(section)) name_rest(value, section, names);
         if (!names.empty())
-            lines.push_back("left out, since it is not about etcd and its volumes: " + names);
+            lines.push_back("omitted as unrelated to etcd and its volumes: " + names);
         Document made;
         made.value = value_;
         const json* on = made.find(embedded + ".enabled");
         if (on == nullptr || *on != true)
-            lines.push_back("no store that Quorate runs is on; add " + embedded +
-                            ".enabled: true. It takes over the database of kine on the volume, "
-                            "and with migrateFromDeployedEtcd: true a deployed etcd");
+            lines.push_back("no store that Quorate supports is enabled; add " + embedded +
+                            ".enabled: true. Quorate then migrates the kine database on the "
+                            "volume, or a deployed etcd if you set migrateFromDeployedEtcd: true");
         return lines;
     }
 

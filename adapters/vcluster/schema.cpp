@@ -51,15 +51,15 @@ struct Elsewhere {
 constexpr Elsewhere settings_elsewhere[] = {
     {"snapshot_count", "set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
-    {"peers_over", "agents in pods always speak tcp; leave it out"},
-    {"grace_period", "the pod's terminationGracePeriodSeconds sets this; leave it out"},
-    {"backup_store", "write quorate.backup.store, with continuous: true"},
-    {"backup_schedule", "write quorate.backup.schedule"},
-    {"backup_keep", "write quorate.backup.keep"},
-    {"backup_drill", "write quorate.backup.drill"},
-    {"backup_encrypt_to", "write quorate.backup.encryptTo"},
-    {"agent_backoff_min", "the kubelet restarts containers; leave it out"},
-    {"agent_backoff_max", "the kubelet restarts containers; leave it out"},
+    {"peers_over", "agents in pods always use tcp; remove this setting"},
+    {"grace_period", "the pod's terminationGracePeriodSeconds sets this; remove this setting"},
+    {"backup_store", "use quorate.backup.store, with continuous: true"},
+    {"backup_schedule", "use quorate.backup.schedule"},
+    {"backup_keep", "use quorate.backup.keep"},
+    {"backup_drill", "use quorate.backup.drill"},
+    {"backup_encrypt_to", "use quorate.backup.encryptTo"},
+    {"agent_backoff_min", "the kubelet restarts containers; remove this setting"},
+    {"agent_backoff_max", "the kubelet restarts containers; remove this setting"},
 };
 
 bool accepts(const json& schemas, const json& value) {
@@ -73,8 +73,9 @@ bool accepts(const json& schemas, const json& value) {
 std::string unknown_key(const Path& path, const json& known, const std::string& key) {
     if (path == "quorate.settings")
         for (const Elsewhere& elsewhere : settings_elsewhere)
-            if (key == elsewhere.key) return "is not for pods: " + std::string(elsewhere.instead);
-    const std::string nearest = "unknown key; the nearest known is ";
+            if (key == elsewhere.key)
+                return "does not apply to pods: " + std::string(elsewhere.instead);
+    const std::string nearest = "unknown key; the closest match is ";
     for (const auto& [section, schema] : known.items())
         if (schema.contains("properties") && schema["properties"].contains(key))
             return nearest + below(below(path, section), key);

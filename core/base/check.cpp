@@ -6,7 +6,7 @@
 namespace quorate {
 
 void require_failed(const char* condition, const char* file, int line) {
-    std::fprintf(stderr, "quorate: broken promise: %s (%s:%d)\n", condition, file, line);
+    std::fprintf(stderr, "quorate: internal check failed: %s (%s:%d)\n", condition, file, line);
     std::abort();
 }
 

@@ -66,26 +66,26 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<AlarmState> rules[] = {
     // id  while      when                   do      then       because
-    {K01,  clear,     content_is_in_doubt,   begin,  raised,    "content is in doubt; compares the members at once"},
-    {K02,  raised,    doubt_is_gone,         begin,  clear,     "content is no longer in doubt"},
+    {K01,  clear,     content_is_in_doubt,   begin,  raised,    "the members' content may differ; compares it immediately"},
+    {K02,  raised,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
     {K04,  raised,    members_differ_without_majority, parked,
-          "the members' content differs, and no majority says which is right",
-          "compare it (etcdctl endpoint hashkv --cluster), then remove first any member that does not serve, and then the wrong one: etcdctl member remove ID"},
+          "the members' content differs, and there is no majority to decide which is correct",
+          "compare the members (etcdctl endpoint hashkv --cluster); first remove any member that is not serving, then the one with bad data: etcdctl member remove ID"},
     {K09,  raised,    majority_is_no_quorum, parked,
-          "members differ in content from the majority, and without them there is no quorum",
-          "bring the silent replicas back, or scale to one whose content is right (etcdctl endpoint hashkv --cluster)"},
+          "some members differ in content from the majority, but are needed for a quorum",
+          "bring the unresponsive replicas back, or scale down to one replica whose data is correct (etcdctl endpoint hashkv --cluster)"},
     {K10,  raised,    new_learners_differ, parked,
           "new learners differ from the leader at the same revision: the leader serves data that is not in its log",
-          "restore a snapshot of the leader (etcdctl snapshot save), or scale to the replica whose content is right"},
+          "restore a snapshot of the leader (etcdctl snapshot save), or scale down to the replica with correct content"},
     {wait, raised,    membership_is_not_ours},
     {K11,  raised,    only_member_is_accused, parked,
-          "the CORRUPT alarm names the only member",
-          "restore a snapshot, or, if its data is right, run: etcdctl alarm disarm"},
+          "the CORRUPT alarm is raised for the only member",
+          "restore a snapshot, or, if the member's data is correct, run: etcdctl alarm disarm"},
     {K03,  raised,    all_voters_agree,      disarm, disarming, "all voters have the same content and no suspect data is in use; disarms the alarm"},
     {K05,  disarming, doubt_is_gone,         begin,  clear,     "the alarm is disarmed"},
     {K06,  disarming, disarming_had_time,    begin,  raised,    "the alarm is still active; compares the members again"},
-    {K07,  parked,    doubt_is_gone,         begin,  clear,     "content is no longer in doubt"},
-    {K08,  parked,    members_can_be_judged, begin,  raised,    "the members can be judged again"}
+    {K07,  parked,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
+    {K08,  parked,    members_can_be_judged, begin,  raised,    "the members' content can be checked again"}
 };
 // clang-format on
 

@@ -84,14 +84,14 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<AuthorityState> rules[] = {
     // id  while      when                   do                  then       because
-    {A01,  without,   there_is_work,         acquire,            acquiring, "there is work for the whole cluster; asks for authority"},
+    {A01,  without,   there_is_work,         acquire,            acquiring, "cluster-wide work is pending; requests the membership lease"},
     {wait, acquiring, request_is_under_way},
-    {A02,  acquiring, lease_is_granted,      hold,               holding,   "has authority over the membership"},
+    {A02,  acquiring, lease_is_granted,      hold,               holding,   "acquired the membership lease"},
     {A03,  acquiring, lease_is_gone,         leave_it_to_others, without,   "the lease was not granted; tries again later"},
-    {A05,  holding,   lease_is_gone,         leave_it_to_others, without,   "authority was lost"},
+    {A05,  holding,   lease_is_gone,         leave_it_to_others, without,   "the membership lease was lost"},
     {wait, holding,   work_is_under_way},
-    {A04,  holding,   authority_is_unneeded, release,            releasing, "no work is left, or this agent may not do it; gives authority back"},
-    {A06,  releasing, release_has_ended,     pause,              without,   "the release of authority has ended"}
+    {A04,  holding,   authority_is_unneeded, release,            releasing, "no work is left that this agent may do; releases the membership lease"},
+    {A06,  releasing, release_has_ended,     pause,              without,   "finished releasing the membership lease"}
 };
 // clang-format on
 

@@ -1,5 +1,6 @@
 #include "core/lifecycles/cluster.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -82,6 +83,19 @@ std::optional<Ordinal> replica_beyond(const Facts& facts, const Survivor& best) 
     return std::nullopt;
 }
 
+// The only voter is a quorum by itself. While its etcd starts slowly or is killed again and again,
+// a rebuild repairs nothing, and ends all watches.
+bool sole_voter_is_starting(const State& state) {
+    const Facts& facts = state.facts;
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    const MemberList* list = newest_list(facts);
+    const auto votes = [](const ListedMember& member) { return !member.learner; };
+    return is_sole_member(facts) && state.replica.phase != ReplicaPhase::parked &&
+           (own == nullptr || !own->status.answers) &&
+           std::ranges::count_if(facts.disk->members, votes) <= 1 &&
+           (list == nullptr || voters_of(*list).size() == 1);
+}
+
 // The rebuild that a person approved, or one that loses no acknowledged write and so needs no
 // approval.
 std::optional<Rebuild> approved_rebuild(const State& state) {
@@ -93,7 +107,7 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
     const bool by_token = facts.approved_token && *facts.approved_token == plan->token;
     const bool free = rebuild_is_free(*plan, *facts.desired) && !is_copy(facts) &&
                       best.ordinal == facts.settings.self && facts.disk &&
-                      facts.disk->last >= best.position;
+                      facts.disk->last >= best.position && !sole_voter_is_starting(state);
     if ((!by_token && !free) || replica_beyond(facts, best)) return std::nullopt;
     return Rebuild{best.ordinal, best.position, plan->bump, plan->token};
 }
@@ -115,34 +129,35 @@ struct Notice {
 Notice notice_of_loss(const State& state) {
     const auto plan = recovery_plan(state);
     if (!plan)
-        return {"quorum is lost and no replica has reported a usable volume",
-                "bring a replica of the last quorum back, or begin with a snapshot (quorate up "
-                "--from)"};
+        return {
+            "quorum is lost and no replica has reported a usable volume",
+            "bring back a replica of the last quorum, or restore a snapshot (quorate up --from)"};
     const Survivor& best = plan->survivors.front();
     const std::string why = "quorum is lost; best survivor is replica " +
                             std::to_string(best.ordinal.value) + " at term " +
                             std::to_string(best.position.term.value) + " index " +
                             std::to_string(best.position.index.value);
     if (survivor_is_scaled_away(*plan, *state.facts.desired))
-        return {why + ", which is scaled away", "bring it back first; run: quorate scale " +
-                                                    std::to_string(best.ordinal.value + 1)};
+        return {why + ", which was scaled down",
+                "bring that replica back first; run: quorate scale " +
+                    std::to_string(best.ordinal.value + 1)};
     if (const auto further = replica_beyond(state.facts, best))
         return {why + "; replica " + std::to_string(further->value) +
-                    " answers, does not serve, and has a longer log",
-                "wait for its agent, or stop that replica"};
+                    " has a longer log, and answers but is not serving",
+                "wait for that replica's agent, or stop the replica"};
     if (is_copy(state.facts))
         return {why + ", in a copy of " + state.facts.record->home,
-                "to make the copy a cluster of its own, run: quorate recover plan"};
+                "to turn the copy into a separate cluster, run: quorate recover plan"};
     if (state.facts.approved_token && *state.facts.approved_token != plan->token)
         return {why + "; this is not the plan that was approved",
-                "read the new one; run: quorate recover plan"};
+                "review the new plan; run: quorate recover plan"};
     return {why, "bring the lost replicas' volumes back, or run: quorate recover plan"};
 }
 Notice notice_of_order(const State& state) {
     const Ordinal survivor = state.facts.record->rebuild->survivor;
     return {"a rebuild from replica " + std::to_string(survivor.value) +
-                " is ordered, which is scaled away",
-            "bring it back; run: quorate scale " + std::to_string(survivor.value + 1)};
+                " is pending, but that replica was scaled down",
+            "bring that replica back; run: quorate scale " + std::to_string(survivor.value + 1)};
 }
 Notice notice(const State& state) {
     return rebuild_is_ordered(state) ? notice_of_order(state) : notice_of_loss(state);
@@ -183,49 +198,49 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<ClusterState> rules[] = {
     // id  while        when                             do               then         because
-    {C12,  following,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
-    {C01,  following,   has_authority,                   enter,           steady,      "has authority over the membership now"},
+    {C12,  following,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
+    {C01,  following,   has_authority,                   enter,           steady,      "this agent now holds the membership lease"},
 
-    {C13,  steady,      quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
-    {C08,  steady,      authority_is_gone,               enter,           following,   "no longer has authority"},
+    {C13,  steady,      quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
+    {C08,  steady,      authority_is_gone,               enter,           following,   "this agent no longer holds the membership lease"},
     {C02,  steady,      replica_is_missing,              enter,           growing,     "adds one replica"},
     {C03,  steady,      replica_is_surplus,              enter,           shrinking,   "removes one replica"},
-    {C04,  steady,      member_is_lost,                  enter,           repairing,   "removes one member that is lost, or that only the record still names"},
+    {C04,  steady,      member_is_lost,                  enter,           repairing,   "removes one member that is lost, or that is listed only in the record"},
 
-    {C14,  growing,     quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
-    {C09,  growing,     authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
+    {C14,  growing,     quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
+    {C09,  growing,     authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, growing,     change_or_list_is_awaited},
-    {C05,  growing,     no_such_change_is_next,          enter,           steady,      "no replica is to be added now"},
+    {C05,  growing,     no_such_change_is_next,          enter,           steady,      "there is no replica to add right now"},
 
-    {C15,  shrinking,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
-    {C10,  shrinking,   authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
+    {C15,  shrinking,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
+    {C10,  shrinking,   authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, shrinking,   change_or_list_is_awaited},
-    {C06,  shrinking,   no_such_change_is_next,          enter,           steady,      "no replica is to be removed now"},
+    {C06,  shrinking,   no_such_change_is_next,          enter,           steady,      "there is no replica to remove right now"},
 
-    {C16,  repairing,   quorum_is_lost,                  enter,           quorum_lost, "has reached no serving member within the time limit; quorum may be lost"},
-    {C11,  repairing,   authority_is_gone,               enter,           following,   "authority is gone; the agent that has it next goes on"},
+    {C16,  repairing,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
+    {C11,  repairing,   authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, repairing,   change_or_list_is_awaited},
-    {C07,  repairing,   no_such_change_is_next,          enter,           steady,      "no lost member is to be removed now"},
+    {C07,  repairing,   no_such_change_is_next,          enter,           steady,      "there is no lost member to remove right now"},
 
-    {C23,  quorum_lost, rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is ordered"},
-    {C17,  quorum_lost, quorum_is_back,                  enter,           following,   "a member serves again, or the cluster is paused"},
+    {C23,  quorum_lost, rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
+    {C17,  quorum_lost, quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
     {wait, quorum_lost, record_is_busy},
     {wait, quorum_lost, survivor_cannot_be_recorded},
-    {C18,  quorum_lost, survivor_is_unrecorded,          record_survivor, quorum_lost, "writes to the record what this volume still holds"},
-    {C21,  quorum_lost, rebuild_may_be_ordered,          order_rebuild,   quorum_lost, "the rebuild is approved, or loses no write and needs no approval; orders it in the record"},
-    {C19,  quorum_lost, survivors_had_time,              park,            parked,      "no rebuild can be ordered, and the others had time to return; waits for a person"},
+    {C18,  quorum_lost, survivor_is_unrecorded,          record_survivor, quorum_lost, "writes this volume's last log position to the record"},
+    {C21,  quorum_lost, rebuild_may_be_ordered,          order_rebuild,   quorum_lost, "the rebuild is approved, or is lossless and needs no approval; requests it in the record"},
+    {C19,  quorum_lost, survivors_had_time,              park,            parked,      "the other replicas did not return in time, and a rebuild cannot start automatically; waits for a person"},
 
     {wait, parked,      order_waits_for_survivor},
-    {C28,  parked,      ordered_survivor_is_scaled_away, park,            parked,      "a rebuild is ordered from a replica that is scaled away; waits for it"},
-    {C24,  parked,      rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is ordered"},
-    {C20,  parked,      quorum_is_back,                  enter,           following,   "a member serves again, or the cluster is paused"},
+    {C28,  parked,      ordered_survivor_is_scaled_away, park,            parked,      "the pending rebuild needs a replica that was scaled down; waits for that replica"},
+    {C24,  parked,      rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
+    {C20,  parked,      quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
     {wait, parked,      record_is_busy},
-    {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or loses no write and needs no approval; orders it in the record"},
+    {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or is lossless and needs no approval; requests it in the record"},
     {wait, parked,      survivors_may_return},
-    {C26,  parked,      notice_is_outdated,              park,            parked,      "the reason to wait has changed"},
+    {C26,  parked,      notice_is_outdated,              park,            parked,      "the reason for waiting has changed"},
 
-    {C25,  rebuilding,  order_is_gone,                   enter,           following,   "the rebuild is done, or its order was taken back"},
-    {C27,  rebuilding,  ordered_survivor_is_scaled_away, park,            parked,      "the replica to rebuild from is scaled away; waits for it"}
+    {C25,  rebuilding,  order_is_gone,                   enter,           following,   "the rebuild has finished or was cancelled"},
+    {C27,  rebuilding,  ordered_survivor_is_scaled_away, park,            parked,      "the replica to rebuild from was scaled down; waits for it"}
 };
 // clang-format on
 

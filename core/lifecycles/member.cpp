@@ -108,39 +108,39 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<MemberState, View> rules[] = {
     // id  while     when                 do         then      because
-    {M05,  unknown,  is_lost,             note_time, failed,   "listed, but its volume or content is lost"},
-    {M03,  unknown,  serves_as_voter,     note_time, voting,   "a voter that serves"},
-    {M02,  unknown,  answers_as_learner,  note_time, learning, "a learner that answers"},
-    {M01,  unknown,  has_not_started,     note_time, joining,  "it has not started"},
-    {M04,  unknown,  was_probed,          note_time, suspect,  "listed and probed, but does not serve"},
+    {M05,  unknown,  is_lost,             note_time, failed,   "the member is listed, but its volume or content is lost"},
+    {M03,  unknown,  serves_as_voter,     note_time, voting,   "the member is a voter and is serving"},
+    {M02,  unknown,  answers_as_learner,  note_time, learning, "the member is a learner and answers probes"},
+    {M01,  unknown,  has_not_started,     note_time, joining,  "the member has not started"},
+    {M04,  unknown,  was_probed,          note_time, suspect,  "the member is listed, but a probe shows that it is not serving"},
 
-    {M09,  joining,  is_lost,             note_time, failed,   "the volume of the learner is lost"},
-    {M07,  joining,  serves_as_voter,     note_time, voting,   "it is a voter already"},
+    {M09,  joining,  is_lost,             note_time, failed,   "the learner's volume is lost"},
+    {M07,  joining,  serves_as_voter,     note_time, voting,   "the member is already a voter"},
     {M06,  joining,  answers_as_learner,  note_time, learning, "the learner has started"},
     {wait, joining,  cannot_be_judged},
-    {M08,  joining,  was_silent_too_long, note_time, failed,   "it does not start, and takes a vote or the only learner slot"},
+    {M08,  joining,  was_silent_too_long, note_time, failed,   "the member never started, but counts towards the quorum or holds the only learner slot"},
 
-    {M12,  learning, is_lost,             note_time, failed,   "the volume or content of the learner is lost"},
-    {M10,  learning, serves_as_voter,     note_time, voting,   "promoted, and it serves"},
+    {M12,  learning, is_lost,             note_time, failed,   "the learner's volume or content is lost"},
+    {M10,  learning, serves_as_voter,     note_time, voting,   "the learner was promoted and is serving"},
     {wait, learning, answers_as_learner},
     {M11,  learning, otherwise,           note_time, suspect,  "the learner no longer answers"},
 
-    {M14,  voting,   is_lost,             note_time, failed,   "the volume or content of the voter is lost"},
+    {M14,  voting,   is_lost,             note_time, failed,   "the voter's volume or content is lost"},
     {wait, voting,   serves_as_voter},
-    {M21,  voting,   answers_as_learner,  note_time, learning, "the list and the answer are from before its promotion; judges it again"},
-    {M13,  voting,   otherwise,           note_time, suspect,  "the voter no longer serves; an ordinary restart looks the same"},
+    {M21,  voting,   answers_as_learner,  note_time, learning, "the member list and the probe predate the promotion; checks the member again"},
+    {M13,  voting,   otherwise,           note_time, suspect,  "the voter stopped serving; it may just be restarting"},
 
-    {M18,  suspect,  is_lost,             note_time, failed,   "the volume or content of the silent member is lost"},
-    {M15,  suspect,  serves_as_voter,     note_time, voting,   "it serves again"},
+    {M18,  suspect,  is_lost,             note_time, failed,   "the unresponsive member's volume or content is lost"},
+    {M15,  suspect,  serves_as_voter,     note_time, voting,   "the member is serving again"},
     {M16,  suspect,  answers_as_learner,  note_time, learning, "the learner answers again"},
     {wait, suspect,  cannot_be_judged},
-    {M17,  suspect,  was_silent_too_long, note_time, failed,   "has not served for longer than the limit"},
+    {M17,  suspect,  was_silent_too_long, note_time, failed,   "the member did not resume serving within the time limit"},
 
     {wait, failed,   is_lost},
-    {M19,  failed,   serves_as_voter,     note_time, voting,   "it serves again, before it was removed"},
-    {M20,  failed,   answers_as_learner,  note_time, learning, "the learner answers again, before it was removed"},
-    {M22,  failed,   agent_slept_since,   note_time, suspect,  "this agent slept, and the member may have served meanwhile; measures its silence again"},
-    {M23,  failed,   leads_others,        note_time, suspect,  "other members follow it, so it serves and is only out of reach"}
+    {M19,  failed,   serves_as_voter,     note_time, voting,   "the member resumed serving before it was removed"},
+    {M20,  failed,   answers_as_learner,  note_time, learning, "the learner answered again before it was removed"},
+    {M22,  failed,   agent_slept_since,   note_time, suspect,  "this agent was suspended, and the member may have served meanwhile; restarts the timeout"},
+    {M23,  failed,   leads_others,        note_time, suspect,  "other members follow this member as leader, so it is serving but unreachable from here"}
 };
 // clang-format on
 

@@ -320,7 +320,10 @@ void note_goal(const State& state, ChangeState& change) {
 }
 void compare(const State& state, Turn<ChangeState>& turn) {
     ask(state, turn, CompareContent{{via(state), state.change.ordinal}});
-    turn.next.retry_at = state.now + state.facts.settings.policy.catch_up_period;
+    // Most learners are equal at the first comparison, and need not wait for the next one.
+    const bool is_first = state.change.retry_at == Instant{};
+    turn.next.retry_at =
+        state.now + (is_first ? Span{} : state.facts.settings.policy.catch_up_period);
     note_progress(state, turn.next);
     note_goal(state, turn.next);
 }
@@ -340,58 +343,58 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<ChangeState> rules[] = {
     // id  while          when                       provided         do           then           because
-    {H01,  idle,          removal_is_planned,                         begin,       moving_leader, "begins a removal; if the member leads, leadership is moved first"},
-    {H09,  idle,          admission_is_planned,                       begin,       adding,        "begins an admission"},
+    {H01,  idle,          removal_is_planned,                         begin,       moving_leader, "starts removing a member; if it is the leader, moves leadership first"},
+    {H09,  idle,          admission_is_planned,                       begin,       adding,        "starts adding a member"},
 
     {wait, moving_leader, list_is_outdated},
     {wait, moving_leader, pause_lasts},
-    {H26,  moving_leader, removal_is_obsolete,                        end,         idle,          "the reason for the removal is gone; gives it up"},
+    {H26,  moving_leader, removal_is_obsolete,                        end,         idle,          "the removal is no longer needed; cancels it"},
     {wait, moving_leader, leader_may_be_another},
-    {H02,  moving_leader, leader_is_to_move,                          move_leader, moving_leader, "the member to remove leads; moves leadership first"},
-    {H03,  moving_leader, no_leader_is_to_move,      quorum_stays,    remove,      removing,      "removes the member; quorum stays"},
+    {H02,  moving_leader, leader_is_to_move,                          move_leader, moving_leader, "the member to remove is the leader; moves leadership first"},
+    {H03,  moving_leader, no_leader_is_to_move,      quorum_stays,    remove,      removing,      "removes the member; quorum is preserved"},
 
     {wait, removing,      list_is_outdated},
     {wait, removing,      removal_waits},
-    {H25,  removing,      removal_must_begin_again,                   end,         idle,          "the member leads by now, or the reason for the removal is gone; begins again"},
+    {H25,  removing,      removal_must_begin_again,                   end,         idle,          "the member has become the leader, or the removal is no longer needed; starts over"},
     {wait, removing,      removal_may_meet_another_leader},
-    {H29,  removing,      foreign_member_is_gone,                     end,         idle,          "the member that belongs to no replica is removed"},
-    {H06,  removing,      is_unlisted,                                expel,       expelling,     "the member is removed; expels it from the record"},
+    {H29,  removing,      foreign_member_is_gone,                     end,         idle,          "the member that belonged to no replica was removed"},
+    {H06,  removing,      is_unlisted,                                expel,       expelling,     "the member was removed from etcd; removes it from the record"},
     {H05,  removing,      is_listed_as_learner,                       remove,      removing,      "removes the learner"},
-    {H04,  removing,      is_listed_as_voter,        quorum_stays,    remove,      removing,      "it is still a voter; removes it again"},
+    {H04,  removing,      is_listed_as_voter,        quorum_stays,    remove,      removing,      "the member is still a voter; retries the removal"},
 
     {H08,  expelling,     record_expels_it,                           end,         idle,          "the removal is complete"},
-    {H07,  expelling,     retry_is_due,                               expel,       expelling,     "the record still names the member; expels it again"},
+    {H07,  expelling,     retry_is_due,                               expel,       expelling,     "the record still lists the member; retries removing it"},
 
     {wait, adding,        list_is_outdated},
     {wait, adding,        addition_waits},
-    {H12,  adding,        addition_is_obsolete,                       end,         idle,          "this replica is no longer to be added next; gives it up"},
+    {H12,  adding,        addition_is_obsolete,                       end,         idle,          "this replica is no longer the next to join; cancels adding it"},
     {H10,  adding,        is_unlisted,                                add_learner, adding,        "adds the replica as a learner"},
-    {H11,  adding,        is_listed_as_learner,                       admit,       admitting,     "the learner is added; writes to the record how it joins"},
+    {H11,  adding,        is_listed_as_learner,                       admit,       admitting,     "the learner was added; writes its join settings to the record"},
 
-    {H14,  admitting,     record_admits_it,                           await,       catching_up,   "the record admits the learner; waits until it has caught up"},
+    {H14,  admitting,     record_admits_it,                           await,       catching_up,   "the record lists the learner; waits for the learner to catch up"},
     {wait, admitting,     list_is_outdated},
-    {H13,  admitting,     retry_is_due,                               admit,       admitting,     "the record does not admit the learner yet; writes it again"},
+    {H13,  admitting,     retry_is_due,                               admit,       admitting,     "the record does not list the learner yet; retries the write"},
 
     {wait, catching_up,   pause_lasts},
-    {H22,  catching_up,   is_unlisted_by_evidence,                    expel,       expelling,     "the learner was removed by another client of etcd; expels it from the record"},
-    {H24,  catching_up,   is_voter_by_evidence,                       await,       verifying,     "the learner is a voter already; waits until it serves"},
-    {H17,  catching_up,   learner_may_be_removed,    quorum_stays,    remove,      removing,      "the learner lost its volume, makes no progress, or is in the way; removes it"},
+    {H22,  catching_up,   is_unlisted_by_evidence,                    expel,       expelling,     "another etcd client removed the learner; removes it from the record"},
+    {H24,  catching_up,   is_voter_by_evidence,                       await,       verifying,     "the learner is already a voter; waits until it is serving"},
+    {H17,  catching_up,   learner_may_be_removed,    quorum_stays,    remove,      removing,      "the learner lost its volume, is making no progress, or blocks another change; removes it"},
     {wait, catching_up,   learner_is_to_go},
-    {H30,  catching_up,   learner_may_need_an_entry,                  add_entry,   catching_up,   "the learner is silent; commits an entry that changes nothing, since a learner that joined by a snapshot serves only after the next entry"},
+    {H30,  catching_up,   learner_may_need_an_entry,                  add_entry,   catching_up,   "the learner does not answer; commits a no-op entry, because a learner that joined from a snapshot only serves after the next entry"},
     {wait, catching_up,   learner_is_silent},
     {H15,  catching_up,   content_is_not_compared,                    compare,     catching_up,   "compares the learner's content with the leader's"},
     {wait, catching_up,   list_is_outdated},
     {H27,  catching_up,   content_differs,                            remove,      removing,      "the learner's content differs, or it joined without the history; removes it"},
-    {H16,  catching_up,   content_is_equal,          learner_has_run, promote,     promoting,     "the learner holds the leader's content at one revision; promotes it"},
+    {H16,  catching_up,   content_is_equal,          learner_has_run, promote,     promoting,     "the learner's content matches the leader's at the same revision; promotes the learner"},
 
     {wait, promoting,     list_is_outdated},
-    {H23,  promoting,     is_unlisted,                                expel,       expelling,     "the learner was removed by another client of etcd; expels it from the record"},
-    {H18,  promoting,     is_listed_as_learner,                       compare,     catching_up,   "the learner is not promoted yet; compares again"},
-    {H19,  promoting,     is_listed_as_voter,                         await,       verifying,     "the learner is promoted; waits until it serves"},
+    {H23,  promoting,     is_unlisted,                                expel,       expelling,     "another etcd client removed the learner; removes it from the record"},
+    {H18,  promoting,     is_listed_as_learner,                       compare,     catching_up,   "the learner has not been promoted yet; compares its content again"},
+    {H19,  promoting,     is_listed_as_voter,                         await,       verifying,     "the learner was promoted; waits until it is serving"},
 
-    {H20,  verifying,     new_voter_serves,                           end,         idle,          "the new voter serves; the admission is complete"},
-    {H28,  verifying,     is_unlisted_by_evidence,                    expel,       expelling,     "the new voter was removed by another client of etcd; expels it from the record"},
-    {H21,  verifying,     new_voter_is_silent,                        end,         idle,          "the new voter is silent; it is judged like any other member"}
+    {H20,  verifying,     new_voter_serves,                           end,         idle,          "the new voter is serving; the replica has joined"},
+    {H28,  verifying,     is_unlisted_by_evidence,                    expel,       expelling,     "another etcd client removed the new voter; removes it from the record"},
+    {H21,  verifying,     new_voter_is_silent,                        end,         idle,          "the new voter is unresponsive; monitors it like any other member"}
 };
 // clang-format on
 

@@ -40,7 +40,9 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
     start.initial_cluster =
         founder ? initial_cluster(facts, record.founders) : entry.initial_cluster;
     start.token = record.token;
-    start.flags = flags_for(facts.settings.etcd_version);
+    const bool is_alone = is_sole_member(facts) && facts.disk && facts.disk->members.size() == 1;
+    start.flags = is_alone ? log_flags_for(facts.settings.etcd_version)
+                           : flags_for(facts.settings.etcd_version);
     turn.next.retry_at = Instant{};
     turn.commands.emplace_back(start);
 }
@@ -84,15 +86,15 @@ constexpr Rule<ProcessState> rules[] = {
     // id  while        when              do               then         because
     {P01,  stopped,     etcd_is_wanted,   start_etcd,      starting,    "starts etcd"},
     {wait, starting,    start_is_under_way},
-    {P03,  starting,    etcd_has_exited,  note_exit,       backing_off, "etcd exited before it served; waits longer before the next start"},
-    {P10,  starting,    etcd_is_gone,     wait_longer,     backing_off, "etcd could not be started; waits longer before the next try"},
-    {P06,  starting,    etcd_is_unwanted, stop_etcd,       draining,    "etcd is no longer wanted; stops it"},
-    {P02,  starting,    etcd_serves,      forget_failures, serving,     "etcd serves"},
+    {P03,  starting,    etcd_has_exited,  note_exit,       backing_off, "etcd exited before it started serving; waits longer before the next start"},
+    {P10,  starting,    etcd_is_gone,     wait_longer,     backing_off, "etcd could not be started; waits longer before the next attempt"},
+    {P06,  starting,    etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},
+    {P02,  starting,    etcd_serves,      forget_failures, serving,     "etcd is serving"},
     {P04,  serving,     etcd_is_gone,     note_exit,       backing_off, "etcd exited; waits before the next start"},
-    {P07,  serving,     etcd_is_unwanted, stop_etcd,       draining,    "etcd is no longer wanted; stops it"},
+    {P07,  serving,     etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},
     {P08,  draining,    etcd_is_gone,     rest,            stopped,     "etcd has stopped"},
-    {P09,  draining,    stop_is_overdue,  stop_etcd,       draining,    "etcd still runs; stops it again"},
-    {P05,  backing_off, etcd_is_due,      start_etcd,      starting,    "the wait is over; starts etcd again"}
+    {P09,  draining,    stop_is_overdue,  stop_etcd,       draining,    "etcd is still running; tries again to stop it"},
+    {P05,  backing_off, etcd_is_due,      start_etcd,      starting,    "the backoff has expired; restarts etcd"}
 };
 // clang-format on
 

@@ -138,7 +138,7 @@ void park(const State& state, Turn<SpaceState>& turn) {
                                      in_mib(quota_of(state.facts.settings)) +
                                      " are in use after compaction";
     turn.next.next_step =
-        "delete what is not needed and compact (etcdctl del, etcdctl compaction), or start with a "
+        "delete unneeded keys and compact (etcdctl del, etcdctl compaction), or restart with a "
         "larger --quota-backend-bytes";
 }
 
@@ -150,29 +150,29 @@ using enum RuleId;
 constexpr Rule<SpaceState> rules[] = {
     // id  while          when                          do                then           because
     {B01,  enough,        space_runs_out,               begin,            wanting,       "etcd refuses writes because it is out of space"},
-    {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm is gone"},
-    {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts; only the first time, keeps the newest revisions"},
-    {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm is gone"},
-    {B16,  compacting,    authority_is_gone,            begin,            wanting,       "authority is gone; the agent that has it next begins again"},
+    {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts the history; the first pass keeps the newest revisions"},
+    {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B16,  compacting,    authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, compacting,    compaction_is_under_way},
-    {B04,  compacting,    is_compacted,                 count_compaction, defragmenting, "compacted; defragments the members one by one, the leader last"},
-    {B03,  compacting,    may_compact,                  compact,          compacting,    "the compaction failed or its answer was lost; compacts again"},
-    {B13,  defragmenting, alarm_is_gone,                begin,            enough,        "the alarm is gone"},
-    {B17,  defragmenting, authority_is_gone,            begin,            wanting,       "authority is gone; the agent that has it next begins again"},
+    {B04,  compacting,    is_compacted,                 count_compaction, defragmenting, "compaction finished; defragments the members one by one, the leader last"},
+    {B03,  compacting,    may_compact,                  compact,          compacting,    "the compaction failed or its response was lost; compacts again"},
+    {B13,  defragmenting, alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B17,  defragmenting, authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, defragmenting, member_is_being_defragmented},
     {wait, defragmenting, cluster_is_unsettled},
-    {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member, which answers no requests meanwhile"},
+    {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member; requests to that member block until it finishes"},
     {wait, defragmenting, sizes_are_outdated},
-    {B06,  defragmenting, there_is_room,                disarm,           disarming,     "every member has room again; disarms the alarm"},
-    {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough room yet; compacts all revisions"},
-    {B08,  defragmenting, nothing_helps,                park,             parked,        "what is stored fills the quota; only a person may delete it"},
+    {B06,  defragmenting, there_is_room,                disarm,           disarming,     "every member has free space again; disarms the alarm"},
+    {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts all revisions"},
+    {B08,  defragmenting, nothing_helps,                park,             parked,        "live data fills the quota; keys must be deleted manually"},
     {B14,  disarming,     alarm_is_gone,                begin,            enough,        "the alarm is disarmed"},
-    {B18,  disarming,     authority_is_gone,            begin,            wanting,       "authority is gone; the agent that has it next begins again"},
+    {B18,  disarming,     authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, disarming,     disarming_is_under_way},
     {wait, disarming,     cluster_is_unsettled},
-    {B19,  disarming,     files_are_full_again,         begin,            wanting,       "a file grew too large before the alarm was gone; begins again"},
+    {B19,  disarming,     files_are_full_again,         begin,            wanting,       "a database file grew too large before the alarm cleared; starts over"},
     {B09,  disarming,     answers_are_new,              disarm,           disarming,     "the alarm is still active; disarms it again"},
-    {B15,  parked,        alarm_is_gone,                begin,            enough,        "the alarm is gone"},
+    {B15,  parked,        alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
     {B10,  parked,        keys_were_deleted,            begin,            wanting,       "keys were deleted; compacts and defragments again"}
 };
 // clang-format on

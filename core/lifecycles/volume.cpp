@@ -104,23 +104,23 @@ constexpr Rule<VolumeState> rules[] = {
     // id  while       when                     do               then        because
     {wait, open,       claim_is_unwanted},
     {wait, open,       record_is_busy},
-    {V12,  open,       next_nonce_is_announced, stamp_next,      stamping,   "this founder announced the nonce when it wrote that its volume is empty; stamps the volume"},
-    {V01,  open,       claim_is_wanted,         announce,        announcing, "announces the nonce of the next start in the record"},
-    {V08,  announcing, claim_is_unwanted,       rest,            open,       "the start is no longer wanted; drops the claim"},
-    {V03,  announcing, nonce_is_announced,      stamp,           stamping,   "the nonce is announced; stamps the volume"},
+    {V12,  open,       next_nonce_is_announced, stamp_next,      stamping,   "the record already has a nonce for this start; writes the nonce to the volume"},
+    {V01,  open,       claim_is_wanted,         announce,        announcing, "writes a new nonce to the record before etcd starts"},
+    {V08,  announcing, claim_is_unwanted,       rest,            open,       "etcd should no longer start; stops preparing the volume"},
+    {V03,  announcing, nonce_is_announced,      stamp,           stamping,   "the nonce is in the record; writes it to the volume"},
     {wait, announcing, record_is_busy},
-    {V13,  announcing, last_claim_holds,        keep_last_claim, claimed,    "the record cannot be written; the claim of the last start still holds"},
-    {V02,  announcing, retry_is_due,            announce_again,  announcing, "the record does not have the nonce yet; announces it again"},
-    {V09,  stamping,   claim_is_unwanted,       rest,            open,       "the start is no longer wanted; drops the claim"},
+    {V13,  announcing, last_claim_holds,        keep_last_claim, claimed,    "the record cannot be written; reuses the nonce of the previous start, which is still valid"},
+    {V02,  announcing, retry_is_due,            announce_again,  announcing, "the record does not have the nonce yet; retries the write"},
+    {V09,  stamping,   claim_is_unwanted,       rest,            open,       "etcd should no longer start; stops preparing the volume"},
     {wait, stamping,   stamp_is_under_way},
-    {V04,  stamping,   stamp_has_failed,        stamp,           stamping,   "the volume could not be stamped; stamps it again"},
+    {V04,  stamping,   stamp_has_failed,        stamp,           stamping,   "the nonce could not be written to the volume; retries"},
     {wait, stamping,   record_is_busy},
-    {V05,  stamping,   volume_is_stamped,       confirm,         confirming, "the volume is stamped; confirms the nonce in the record"},
-    {V10,  confirming, claim_is_unwanted,       rest,            open,       "the start is no longer wanted; drops the claim"},
-    {V07,  confirming, nonce_is_confirmed,      rest,            claimed,    "the volume is claimed until its etcd exits"},
+    {V05,  stamping,   volume_is_stamped,       confirm,         confirming, "the nonce was written to the volume; marks the nonce as confirmed in the record"},
+    {V10,  confirming, claim_is_unwanted,       rest,            open,       "etcd should no longer start; stops preparing the volume"},
+    {V07,  confirming, nonce_is_confirmed,      rest,            claimed,    "the nonce is confirmed and stays valid until etcd exits"},
     {wait, confirming, record_is_busy},
-    {V06,  confirming, retry_is_due,            confirm,         confirming, "the record does not confirm the nonce yet; confirms it again"},
-    {V11,  claimed,    claim_is_unwanted,       rest,            open,       "etcd has exited; its claim ends"}
+    {V06,  confirming, retry_is_due,            confirm,         confirming, "the nonce is not confirmed in the record yet; retries the write"},
+    {V11,  claimed,    claim_is_unwanted,       rest,            open,       "etcd has exited; the volume must be prepared again before the next start"}
 };
 // clang-format on
 

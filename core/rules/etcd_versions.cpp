@@ -18,7 +18,7 @@ constexpr VersionRule rules[] = {
     {logger_must_be_named,            {3, 4, 0},  {3, 5, 0},  "docs/etcd-facts.md#flags: measured on 3.4.23"},
     {adds_beside_a_dead_voter,        {3, 5, 30}, {3, 6, 0},  "etcd v3.5.30 util.go isConnectedToQuorumAfterAddingNewMemberSince"},
     {adds_beside_a_dead_voter,        {3, 6, 11}, forever,    "etcd v3.6.11, measured on 3.6.10 and 3.6.11"},
-    {corrupt_check_old_flags,         {3, 4, 0},  {3, 6, 0},  "docs/etcd-facts.md#flags: the only form to 3.5"},
+    {corrupt_check_old_flags,         {3, 4, 0},  {3, 6, 0},  "docs/etcd-facts.md#flags: the only spelling up to 3.5"},
     {corrupt_check_new_flags,         {3, 6, 0},  forever,    "docs/etcd-facts.md#flags: 3.6 refuses both spellings together, 3.7 the old one"},
     {acknowledges_before_fsync_alone, {3, 4, 0},  {3, 4, 21}, "etcd#14370"},
     {acknowledges_before_fsync_alone, {3, 5, 0},  {3, 5, 5},  "etcd#14370"},
@@ -28,9 +28,9 @@ constexpr VersionRule rules[] = {
 
 // For an upgrade to `to`: the releases that must come before it, and what went wrong without them.
 constexpr UpgradeFloor floors[] = {
-    {{3, 6, 0}, {3, 5, 26}, {3, 6, 4},  "older ones leave promotions and removals out of the database that 3.6 reads its members from",
-     "etcd#19557, etcd#20793, etcd#20967: cleaned by 3.5.26 when it serves; etcd#20387: 3.6.0 to 3.6.3 fail replaying such a promotion"},
-    {{3, 7, 0}, {3, 6, 11}, {3, 7, 0},  "etcd asks for it", "etcd's upgrade guide to 3.7"},
+    {{3, 6, 0}, {3, 5, 26}, {3, 6, 4},  "older releases omit promotions and removals from the database that 3.6 reads its members from",
+     "etcd#19557, etcd#20793, etcd#20967: 3.5.26 repairs this once it is serving; etcd#20387: 3.6.0 to 3.6.3 fail replaying such a promotion"},
+    {{3, 7, 0}, {3, 6, 11}, {3, 7, 0},  "etcd requires this", "etcd's upgrade guide to 3.7"},
 };
 // clang-format on
 
@@ -48,27 +48,32 @@ bool has(Version version, VersionTrait trait) {
 std::string version_refusal(Version version) {
     if (version < version_floor)
         return "etcd " + to_text(version) + " is older than " + to_text(version_floor) +
-               ", the oldest release that keeps acknowledged writes";
+               ", the oldest release that does not lose acknowledged writes";
     if (has(version, diverges_after_crash))
         return "etcd " + to_text(version) +
                " lets members diverge after a crash (etcd#13766); use 3.5.6 or later";
     if (has(version, acknowledges_before_fsync_alone))
         return "etcd " + to_text(version) +
-               " acknowledges before fsync in a one-member cluster (etcd#14370); use 3.5.6 or "
-               "later";
+               " acknowledges writes before fsync in a one-member cluster (etcd#14370); use 3.5.6 "
+               "or later";
     if (has(version, skews_when_defragmenting))
         return "etcd " + to_text(version) +
-               " counts revisions wrong after a crash while it defragments (etcd#14685); use 3.5.6 "
+               " miscounts revisions after a crash during defragmentation (etcd#14685); use 3.5.6 "
                "or later";
     return {};
 }
 
-std::vector<std::string> flags_for(Version version) {
+std::vector<std::string> log_flags_for(Version version) {
     std::vector<std::string> flags;
     if (has(version, logger_must_be_named)) {
         flags.emplace_back("--logger=zap");
         flags.emplace_back("--log-outputs=stderr");
     }
+    return flags;
+}
+
+std::vector<std::string> flags_for(Version version) {
+    std::vector<std::string> flags = log_flags_for(version);
     if (has(version, corrupt_check_old_flags))
         flags.emplace_back("--experimental-initial-corrupt-check=true");
     if (has(version, corrupt_check_new_flags))

@@ -117,11 +117,11 @@ const char* because_of_look(RuleId rule) {
         const char* text;
     };
     constexpr Reason reasons[] = {
-        {RuleId::E01, "asks for a linearizable member list"},
-        {RuleId::E02, "compares the voters' content at one revision"},
-        {RuleId::E03, "reads how far this volume reaches"},
+        {RuleId::E01, "requests a linearizable member list"},
+        {RuleId::E02, "compares the voters' content at the same revision"},
+        {RuleId::E03, "reads this volume's last log position"},
         {RuleId::E04, "chooses the replicas to probe"},
-        {RuleId::E05, "asks the other agents what they remember of this volume"},
+        {RuleId::E05, "asks the other agents for the last log position they saw on this volume"},
     };
     for (const Reason& reason : reasons)
         if (reason.rule == rule) return reason.text;

@@ -142,36 +142,36 @@ std::optional<MemberId> heir_of(const PlanView& view, MemberId leaving) {
 const char* because(RuleId planner_rule) {
     switch (static_cast<std::uint16_t>(planner_rule) - static_cast<std::uint16_t>(RuleId::N01)) {
         case 0:
-            return "the record names a member that etcd no longer lists";
+            return "the record contains a member that etcd no longer lists";
         case 1:
-            return "a learner whose peer URL belongs to no replica holds the only learner slot";
+            return "the only learner slot is taken by a learner whose peer URL matches no replica";
         case 2:
-            return "a learner that is no longer desired";
+            return "the learner's replica is no longer desired";
         case 3:
-            return "a learner without progress holds the only learner slot";
+            return "a stalled learner holds the only learner slot";
         case 4:
-            return "a learner is being admitted; one change at a time";
+            return "a learner is joining; only one membership change runs at a time";
         case 5:
-            return "the member is lost, or was silent for too long; it is removed and its replica "
-                   "joins afresh";
+            return "the member is lost, or was unresponsive for too long; it is removed and its "
+                   "replica rejoins as a new member";
         case 6:
-            return "more members than desired; the highest ordinal goes first";
+            return "there are more members than desired; the highest ordinal is removed first";
         case 7:
-            return "removal would leave fewer live voters than quorum";
+            return "the removal would leave too few live voters for a quorum";
         case 8:
-            return "this etcd refuses to add a member while a voter is away";
+            return "this etcd release refuses to add a member while a voter is down";
         case 9:
-            return "a desired replica asks to be admitted";
+            return "a desired replica asks to join";
         case 10:
-            return "as desired, and every voter serves";
+            return "membership matches the desired replicas, and every voter is serving";
         case 11:
-            return "membership does not match the desired replicas yet; waiting for a replica to "
-                   "answer or request admission";
+            return "membership does not match the desired replicas yet; waits for a replica to "
+                   "answer or ask to join";
         case 12:
-            return "a voter that belongs to no replica never started; it counts for the quorum and "
-                   "cannot vote";
+            return "a voter that belongs to no replica never started; it counts towards the quorum "
+                   "but cannot vote";
         default:
-            return "not a rule of the planner";
+            return "not a membership planner rule";
     }
 }
 

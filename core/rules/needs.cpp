@@ -48,7 +48,7 @@ const MustKnow* unmet_need(const State& state, const CommandBody& body) {
 }
 
 std::string text_of(const MustKnow& need, const Evidence& known) {
-    return std::string("evidence for the ") + name_of(need.subject) + " must be " +
+    return std::string("information about the ") + name_of(need.subject) + " must be " +
            name_of(need.at_least) + ", but is " + name_of(known.strength);
 }
 

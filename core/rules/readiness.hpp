@@ -26,7 +26,8 @@ inline constexpr const char* unread_disk_step =
     "fix this error or replace the volume; it is checked again automatically";
 
 inline constexpr const char* unknown_event_step =
-    "run the newer release that wrote its journal; if there is none, report this with the journal";
+    "run the newer release that wrote this agent's journal; if there is none, report a bug and "
+    "attach the journal";
 
 // This volume is of no use until a quorum serves. What helps the quorum is the better next step.
 inline constexpr const char* quorum_is_needed_step = "bring the other members' volumes back";

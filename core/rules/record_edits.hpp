@@ -11,7 +11,8 @@ namespace quorate {
 // The next step for a person when the record cannot be read. Agents do not overwrite such a record:
 // a person may be repairing it.
 inline constexpr const char* unreadable_record_step =
-    "move it away: agents that know the record write it again; or put a readable copy in its place";
+    "replace the record with a readable copy, or move it elsewhere so that the agents restore it "
+    "from their copies";
 
 // The command that replaces the record, as this agent knows it, with `next`.
 WriteRecord proposed(const State& state, ClusterRecord next);

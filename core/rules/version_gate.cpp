@@ -53,27 +53,28 @@ Gate unsafe_release(const VersionCase& input) {
 
 std::string way_back(Version data) {
     const std::string stay = "run etcd " + minor_text(data) + " again";
-    if (data < Version{3, 6, 0}) return stay + "; etcd cannot be downgraded from there";
+    if (data < Version{3, 6, 0}) return stay + "; etcd cannot be downgraded from that release";
     const std::string before = minor_text({data.major, data.minor - 1, 0});
-    return stay + "; to go back for good: etcdctl downgrade enable " + before +
-           " while all serve, and " + before +
+    return stay + "; to downgrade, use etcdctl downgrade enable " + before +
+           " while all members are serving, and switch to " + before +
            " once every member logs that the server is ready to downgrade";
 }
 
 Gate newer_data(const VersionCase& input) {
     const Version data = std::max(input.stored, input.cluster_version);
     if (!input.has_data || !binary_is_older(input.binary, data)) return std::nullopt;
-    return VersionGate{
-        RuleId::U02,
-        "the data is of etcd " + minor_text(data) + ", but the binary is " + to_text(input.binary),
-        way_back(data)};
+    return VersionGate{RuleId::U02,
+                       "the data was written by etcd " + minor_text(data) + ", but the binary is " +
+                           to_text(input.binary),
+                       way_back(data)};
 }
 
 Gate refused_by_etcd(const VersionCase& input) {
     if (!input.has_data || !input.refused_by_etcd) return std::nullopt;
-    return VersionGate{RuleId::U03,
-                       etcd(input.binary) + " says that the cluster is newer: " + input.etcd_said,
-                       "run the newer etcd again, then restart this agent"};
+    return VersionGate{
+        RuleId::U03,
+        etcd(input.binary) + " reports that the cluster version is newer: " + input.etcd_said,
+        "run the newer etcd again, then restart this agent"};
 }
 
 Gate skipped_minor(const VersionCase& input) {
@@ -106,8 +107,9 @@ Gate behind_the_others(const VersionCase& input) {
 std::string below(const VersionCase& input, Version floor) {
     std::string text;
     const auto add = [&](const std::string& what) { text += (text.empty() ? "" : ", ") + what; };
-    if (input.has_data && !known(input.last)) add("this one has not served yet");
-    if (known(input.last) && input.last < floor) add("this one last ran " + to_text(input.last));
+    if (input.has_data && !known(input.last)) add("this replica has not served yet");
+    if (known(input.last) && input.last < floor)
+        add("this replica last ran " + to_text(input.last));
     for (const OtherRelease& other : input.others)
         if (other.version < floor) add(replica(other) + " last ran " + to_text(other.version));
     return text;
@@ -123,7 +125,8 @@ Gate below_floor(const VersionCase& input) {
     if (row.because[0] != '\0') why += std::string("; ") + row.because;
     return VersionGate{RuleId::U06, why,
                        "run " + way_through(minor_of(row.floor)) +
-                           " on every replica until all serve, then " + to_text(input.binary)};
+                           " on every replica until all are serving, then " +
+                           to_text(input.binary)};
 }
 
 Gate bad_first_release(const VersionCase& input) {
@@ -135,7 +138,7 @@ Gate bad_first_release(const VersionCase& input) {
                     [&](const OtherRelease& other) { return other.version < row.to; });
     if (!from_before || input.binary >= row.first) return std::nullopt;
     return VersionGate{RuleId::U07,
-                       etcd(input.binary) + " may fail on what " + minor_text(row.floor) +
+                       etcd(input.binary) + " may fail on data that " + minor_text(row.floor) +
                            " wrote (" + row.source + ")",
                        "use " + to_text(row.first) + " or later"};
 }
@@ -146,12 +149,11 @@ Gate stores_differ(const VersionCase& input) {
     const std::string difference = difference_of(*input.stores);
     if (difference.empty()) return std::nullopt;
     return VersionGate{RuleId::U08,
-                       "the database of this member does not have the members that the cluster has "
-                       "(" +
+                       "this member's database lists different members than the cluster (" +
                            difference + "), and 3.6 would use the members in the database",
                        "run " + way_through({3, 5, 0}) +
-                           " here and compare etcdctl member list on all members; if it stays so, "
-                           "delete this replica's volume and let it join afresh"};
+                           " here and compare etcdctl member list on all members; if the "
+                           "difference remains, delete this replica's volume and let it rejoin"};
 }
 
 // A member publishes its name by API v2 until the members agree on the first cluster version. 3.7
@@ -161,10 +163,10 @@ Gate replays_v2(const VersionCase& input) {
     if (!input.has_data || !input.v2_requests || minor_of(input.binary) < Version{3, 7, 0})
         return std::nullopt;
     return VersionGate{RuleId::U09,
-                       "the log of this member still begins with what 3.5 or older wrote, and " +
-                           minor_text(input.binary) + " cannot replay it",
-                       "run 3.6.x until every member has written a raft snapshot: that is after "
-                       "snapshot_count (10000) entries; a smaller one makes it sooner"};
+                       "this member's log still has entries written by 3.5 or older, and " +
+                           minor_text(input.binary) + " cannot replay them",
+                       "run 3.6.x until every member has written a raft snapshot, which takes "
+                       "snapshot_count (10000) entries; lower that setting to speed it up"};
 }
 
 // The release that the replica runs now, else the one that it last served with.
@@ -248,21 +250,22 @@ std::string difference_of(const MembershipStores& stores) {
 const char* because_of_gate(RuleId rule) {
     switch (static_cast<std::uint16_t>(rule) - static_cast<std::uint16_t>(RuleId::U01)) {
         case 0:
-            return "this release loses or damages data by itself";
+            return "this etcd release has a bug that loses or corrupts data";
         case 1:
-            return "the data, or what the cluster agreed on, is newer than the binary";
+            return "the data or the cluster version is newer than the etcd binary";
         case 2:
-            return "etcd itself says that the cluster is newer than the binary";
+            return "etcd reports that the cluster version is newer than the binary";
         case 3:
             return "a minor release would be skipped";
         case 4:
-            return "the others run a release that is too new for this binary";
+            return "the other replicas run an etcd release that is too new for this binary";
         case 5:
-            return "some replica has not run the release that must come before this one";
+            return "a replica has not yet run the etcd release that this upgrade requires";
         case 6:
-            return "the first releases of this minor release fail on what the one before wrote";
+            return "early patch releases of this etcd version fail on data written by the previous "
+                   "minor release";
         case 7:
-            return "the two membership stores of this volume differ";
+            return "the member lists in this volume's v2 store and database differ";
         case 8:
             return "the log still holds requests that this minor release cannot replay";
         default:

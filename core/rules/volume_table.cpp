@@ -59,8 +59,9 @@ std::string text_of(LogPosition position) {
 std::string more_remembered(const Facts& facts) {
     const auto remembered = remembered_of_self(facts);
     if (!remembered || remembered->what.position <= facts.disk->last) return {};
-    return "replica " + std::to_string(remembered->by.value) + " remembers it at " +
-           text_of(remembered->what.position) + ", it ends at " + text_of(facts.disk->last);
+    return "replica " + std::to_string(remembered->by.value) + " last saw this volume at " +
+           text_of(remembered->what.position) + ", but its log ends at " +
+           text_of(facts.disk->last);
 }
 
 // The agent itself.
@@ -265,7 +266,7 @@ Words both_revisions(const State& state) {
 }
 Words both_clusters(const State& state) {
     const Facts& facts = state.facts;
-    return {.detail = facts.disk->identity->lineage.value + "; the record is of " +
+    return {.detail = facts.disk->identity->lineage.value + "; the record belongs to " +
                       facts.record->lineage.value};
 }
 Words name_so_far(const State& state) {
@@ -292,7 +293,7 @@ Words discontinuity_in_full(const State& state) {
     return with_memory(discontinuity_of(state.facts), state.facts);
 }
 Words both_homes(const State& state) {
-    return {.detail = "made for " + state.facts.record->home + ", and this is " +
+    return {.detail = "created for " + state.facts.record->home + ", but this is " +
                       state.facts.settings.home};
 }
 Words what_is_left(const State& state) {
@@ -310,7 +311,7 @@ Words why_kept(const State& state) {
 }
 Words known_cluster(const State& state) {
     const Ordinal by = *knows_a_cluster(state.facts);
-    return {.detail = "replica " + std::to_string(by.value) + " knows " +
+    return {.detail = "replica " + std::to_string(by.value) + " knows of " +
                       state.facts.peers.find(by)->report.founded.value};
 }
 
@@ -325,7 +326,7 @@ Words cluster_of_volume(const State& state) {
 Words what_is_missing(const State& state) {
     const auto lost = lost_commit(state.facts);
     return {.detail = "replica " + std::to_string(lost->by.value) + " has entries up to index " +
-                      std::to_string(lost->commit.value) + ", and this volume ends at " +
+                      std::to_string(lost->commit.value) + ", but this volume's log ends at " +
                       text_of(state.facts.disk->last)};
 }
 
@@ -487,78 +488,78 @@ constexpr Row parks(RuleId id, const char* because, const char* next_step,
 }
 
 constexpr const char* restore_last_copy =
-    "put the volume back as it was, or begin with a snapshot (quorate up --from)";
+    "restore the volume to its last state, or restore a snapshot (quorate up --from)";
 
 // clang-format off
 constexpr std::array table{
-    parks<agent_stopped_deciding>          (X01, "this agent stopped deciding: it met an event that it does not know, or a fault of its own",
+    parks<agent_stopped_deciding>          (X01, "this agent stopped making decisions after an unknown event or an internal error",
                                                  unknown_event_step, unknown_event),
-    waits<volume_is_busy>                  ("etcd runs, or the volume is being read"),
+    waits<volume_is_busy>                  ("etcd is running, or the volume is being read"),
     parks<record_is_unreadable>            (X02, "the cluster record cannot be read", unreadable_record_step, unreadable_record),
-    row  <examination_is_due>              (X03, examine, "examines the volume before anything runs on it", read_error),
-    waits<is_unexamined>                   ("the volume could not be read; it is read again later"),
-    row  <record_is_to_be_put_back>        (X04, put_record_back, "the store lost the record, or went back; puts back the newest that this agent knows"),
+    row  <examination_is_due>              (X03, examine, "examines the volume before etcd starts", read_error),
+    waits<is_unexamined>                   ("the volume could not be read; retries later"),
+    row  <record_is_to_be_put_back>        (X04, put_record_back, "the cluster record was lost or rolled back; restores the newest version that this agent has"),
     waits<store_is_behind>                 ("a newer version of the record may still arrive"),
     row  <agent_may_leave>                 (X05, leave, "the agent exits"),
-    row  <final_mark_is_due>               (X06, write_final_mark, "the agent is about to exit; writes to the record how far this volume reaches"),
-    waits<agent_may_stop>                  ("the record cannot be written just now"),
-    waits<desired_or_record_is_unknown>    ("the desired replicas or the record are not read yet"),
-    parks<record_went_back>                (X07, "the cluster record went back, and this agent cannot put the newer one back",
-                                                 "a replica whose volume holds data puts the newer one back; or put it back by hand", both_revisions),
-    parks<another_process_uses_it>         (X08, "another process runs on this volume's data", "stop that process", fault_of_volume),
-    parks<is_of_another_cluster>           (X09, "this volume holds data of another cluster",
+    row  <final_mark_is_due>               (X06, write_final_mark, "the agent is about to exit; writes this volume's last log position to the record"),
+    waits<agent_may_stop>                  ("the record cannot be written right now"),
+    waits<desired_or_record_is_unknown>    ("the desired replica count or the record has not been read yet"),
+    parks<record_went_back>                (X07, "the cluster record was rolled back, and this agent cannot restore the newer version",
+                                                 "wait for a replica with data to restore the newer record, or restore it manually", both_revisions),
+    parks<another_process_uses_it>         (X08, "another process is using this volume's data", "stop that process", fault_of_volume),
+    parks<is_of_another_cluster>           (X09, "this volume holds data from another cluster",
                                                  "restore the record of the cluster you want to keep, and move the other cluster's data away", both_clusters),
 
-    row  <rebuild_is_due>                  (X10, rebuild, "this volume is the survivor of an approved rebuild; rebuilds from it"),
-    waits<is_as_approved>                  ("other members of the old epoch still answer, or may come back"),
-    parks<survivor_is_only_member>         (X11, "the only member's volume is not the one that was approved; nothing was moved", restore_last_copy),
+    row  <rebuild_is_due>                  (X10, rebuild, "a rebuild from this volume is approved; rebuilds the cluster"),
+    waits<is_as_approved>                  ("other members from before the rebuild still answer, or may come back"),
+    parks<survivor_is_only_member>         (X11, "the only member's volume is not the one approved for the rebuild; nothing was moved", restore_last_copy),
     parks<survivor_has_a_volume_of_another_replica>
-                                           (X37, "the volume of another replica is mounted here, and the ordered rebuild needs this replica's own",
-                                                 "mount this replica's own volume; if it is lost, move the data of the other one away", owner_of_volume),
-    row  <survivor_is_another_volume>      (X12, refuse_order, "the survivor's volume is not the one that was approved; takes the order back", discontinuity_alone),
-    row  <survivor_is_empty>               (X13, ask_admission, "the survivor's volume is lost; asks to be admitted as a learner", name_so_far_or_empty),
-    waits<is_survivor>                     ("the record cannot be written just now"),
-    row  <order_is_to_be_refused>          (X14, refuse_order, "this volume holds more than the rebuild was approved with; takes the order back"),
-    waits<holds_more_than_ordered>         ("the record cannot be written just now"),
-    row  <another_is_survivor>             (X15, stay_idle, "the cluster is rebuilt from another replica; nothing is to run here"),
+                                           (X37, "another replica's volume is mounted here, but the pending rebuild needs this replica's own volume",
+                                                 "mount this replica's own volume; if it is lost, move the other replica's data away", owner_of_volume),
+    row  <survivor_is_another_volume>      (X12, refuse_order, "the survivor's volume is not the one that was approved; cancels the rebuild", discontinuity_alone),
+    row  <survivor_is_empty>               (X13, ask_admission, "the survivor's volume is lost; asks to join as a learner", name_so_far_or_empty),
+    waits<is_survivor>                     ("the record cannot be written right now"),
+    row  <order_is_to_be_refused>          (X14, refuse_order, "this volume has newer data than the approved rebuild would keep; cancels the rebuild"),
+    waits<holds_more_than_ordered>         ("the record cannot be written right now"),
+    row  <another_is_survivor>             (X15, stay_idle, "the cluster is being rebuilt from another replica; etcd stays stopped"),
 
-    parks<belongs_elsewhere>               (X32, "this is a copy of a cluster that may still run elsewhere; its members do not start",
-                                                 "to make the copy a cluster of its own, run: quorate recover plan", both_homes),
+    parks<belongs_elsewhere>               (X32, "this is a copy of a cluster that may still be running elsewhere; the copy's members are not started",
+                                                 "to turn the copy into a separate cluster, run: quorate recover plan", both_homes),
 
-    waits<withdrawal_cannot_be_recorded>   ("the record cannot be written just now"),
-    row  <data_is_back>                    (X31, withdraw_request, "the volume holds its data again; no longer asks to be admitted"),
-    waits<epoch_cannot_be_opened>          ("the record cannot be written just now"),
-    row  <was_rebuilt_since>               (X34, open_epoch, "the record is from before this volume was rebuilt; opens the new epoch in the record"),
+    waits<withdrawal_cannot_be_recorded>   ("the record cannot be written right now"),
+    row  <data_is_back>                    (X31, withdraw_request, "the volume's data is back; withdraws the request to join"),
+    waits<epoch_cannot_be_opened>          ("the record cannot be written right now"),
+    row  <was_rebuilt_since>               (X34, open_epoch, "the record predates the rebuild of this volume; writes the new epoch to the record"),
 
-    parks<only_copy_is_condemned>          (X16, "etcd refuses the data of the only member's volume; nothing was moved", restore_last_copy, name_so_far),
-    row  <member_was_removed>              (X17, set_aside, "the record gives this data no identity, or etcd says that its member was removed; sets the data aside", how_it_was_removed),
-    row  <is_condemned>                    (X19, set_aside, "etcd refuses this data; sets it aside", name_of_refusal),
-    row  <condemned_data_is_to_be_replaced>(X20, ask_admission, "the data that etcd refused is set aside; asks to be admitted as a learner", name_so_far),
-    waits<condemned_data_is_gone>          ("the record cannot be written just now"),
+    parks<only_copy_is_condemned>          (X16, "etcd rejects the data on the only member's volume; nothing was moved", restore_last_copy, name_so_far),
+    row  <member_was_removed>              (X17, set_aside, "the record lists no member for this data, or etcd reports that the member was removed; sets the data aside", how_it_was_removed),
+    row  <is_condemned>                    (X19, set_aside, "etcd rejects this data; sets it aside", name_of_refusal),
+    row  <condemned_data_is_to_be_replaced>(X20, ask_admission, "the data that etcd rejected was set aside; asks to join as a learner", name_so_far),
+    waits<condemned_data_is_gone>          ("the record cannot be written right now"),
 
     parks<another_agent_knows_a_cluster>   (X21, "no cluster record found, but another agent knows of an existing cluster",
-                                                 "let that replica put its record back, or move its data away if the cluster is really new", known_cluster),
-    parks<volume_belongs_to_a_cluster>     (X36, "this volume belongs to a cluster, and the store has no record of it",
-                                                 "a replica that still holds data puts the record back; if there is none, begin with a snapshot (quorate up --from)", cluster_of_volume),
-    waits<founding_cannot_be_recorded>     ("the record cannot be written just now"),
+                                                 "wait for that replica to restore the record, or move its data away if you intend to create a new cluster", known_cluster),
+    parks<volume_belongs_to_a_cluster>     (X36, "this volume belongs to a cluster whose record is missing",
+                                                 "wait for a replica with data to restore the record; if none has data, restore a snapshot (quorate up --from)", cluster_of_volume),
+    waits<founding_cannot_be_recorded>     ("the record cannot be written right now"),
     row  <cluster_may_be_founded>          (X22, report_empty, "there is no cluster yet; writes to the record that this volume is empty"),
-    parks<data_has_no_record>              (X23, "there is etcd data in this volume but no cluster record",
-                                                 "bring the record back, or move the data away if the cluster is really new"),
+    parks<data_has_no_record>              (X23, "there is etcd data on this volume but no cluster record",
+                                                 "restore the record, or move the data away if you intend to create a new cluster"),
     parks<only_copy_does_not_continue>     (X24, "the only member's volume cannot be used; nothing was moved", restore_last_copy, discontinuity_alone),
-    row  <data_does_not_continue>          (X25, set_aside, "the volume is not the continuation of what ran here; sets its data aside", discontinuity_in_full),
+    row  <data_does_not_continue>          (X25, set_aside, "the volume does not hold this replica's latest data; sets the data aside", discontinuity_in_full),
     parks<only_copy_is_gone>               (X26, "the only member's volume is empty", restore_last_copy),
-    waits<admission_cannot_be_asked>       ("the record cannot be written just now"),
-    row  <learner_is_condemned>            (X38, ask_admission, "etcd refused this replica's data after it was admitted; asks to be admitted again", name_so_far),
-    row  <nothing_is_left>                 (X27, ask_admission, "there is nothing to continue; asks to be admitted as a learner", what_is_left),
-    waits<admission_is_not_applied>        ("some member has not applied the admission yet"),
-    waits<memory_is_awaited>               ("other agents may remember more of this volume than it holds"),
-    waits<reach_is_awaited>                ("other agents are still reading how far their volumes reach"),
-    parks<majority_went_back>              (X35, "this volume and others went back to an older state; if they started, acknowledged writes would be lost",
+    waits<admission_cannot_be_asked>       ("the record cannot be written right now"),
+    row  <learner_is_condemned>            (X38, ask_admission, "etcd rejected this replica's data after it joined; asks to join again", name_so_far),
+    row  <nothing_is_left>                 (X27, ask_admission, "there is no data to start from; asks to join as a learner", what_is_left),
+    waits<admission_is_not_applied>        ("a member has not yet applied the addition of this learner"),
+    waits<memory_is_awaited>               ("other agents may have seen newer data than this volume holds"),
+    waits<reach_is_awaited>                ("other agents are still reading the last log positions of their volumes"),
+    parks<majority_went_back>              (X35, "this volume and others were rolled back; starting etcd on them would lose acknowledged writes",
                                                  quorum_is_needed_step, what_is_missing),
-    waits<record_may_be_old>               ("another agent knows a newer record, and puts it back"),
-    row  <etcd_may_start>                  (X28, claim, "the volume may be used; claims it with a fresh nonce"),
-    row  <replica_is_not_wanted>           (X29, stay_idle, "this replica is not desired, or the cluster is paused; nothing is to run here"),
-    parks<nothing_else_fits>               (X30, "what was read of the volume contradicts itself", "report this with the journal"),
+    waits<record_may_be_old>               ("another agent has a newer record and is restoring it"),
+    row  <etcd_may_start>                  (X28, claim, "the volume is usable; assigns it a new nonce"),
+    row  <replica_is_not_wanted>           (X29, stay_idle, "this replica is beyond the desired replica count, or the cluster is paused; etcd stays stopped"),
+    parks<nothing_else_fits>               (X30, "examining the volume gave contradictory results", "report a bug and attach the journal"),
 };
 // clang-format on
 
@@ -576,9 +577,9 @@ Words why_not_set_aside(const State& state) { return {.detail = state.facts.not_
 // clang-format off
 constexpr std::array instead_of_setting_aside{
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
-                                             "remove the cause, or move the data away; it is tried again automatically", why_not_set_aside),
-    waits<quorum_may_return> ("other members may serve again, and then this data is moved aside"),
-    parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member serves; nothing was moved",
+                                             "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
+    waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
+    parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; nothing was moved",
                                    quorum_is_needed_step, why_kept),
 };
 // clang-format on

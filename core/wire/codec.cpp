@@ -315,7 +315,7 @@ bool is_message(std::string_view bytes) {
 
 WireError not_understood(std::string_view bytes, const std::string& name) {
     if (!is_message(bytes)) return {"these bytes are not a valid " + name};
-    return {"the " + name + " holds something that this release does not know"};
+    return {"the " + name + " contains data that this release does not recognize"};
 }
 
 }  // namespace quorate::wire

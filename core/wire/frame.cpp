@@ -133,14 +133,13 @@ std::variant<Unframed, FrameError> unframe(std::string_view bytes) {
     if (bytes.size() > *size)
         return fault_of(FrameFault::checksum, "record is longer than its header says");
     if (checksum(bytes) != load<std::uint32_t>(bytes, kChecksumAt))
-        return fault_of(FrameFault::checksum,
-                        "the checksum of the record does not match its bytes");
+        return fault_of(FrameFault::checksum, "record does not match its checksum");
 
     const auto version = static_cast<std::uint8_t>(bytes[kVersionAt]);
     if (version != kFrameVersion)
-        return fault_of(FrameFault::version, "record has format version " +
-                                                 std::to_string(version) + ", this binary knows " +
-                                                 std::to_string(kFrameVersion));
+        return fault_of(FrameFault::version,
+                        "record has format version " + std::to_string(version) +
+                            ", but this binary supports " + std::to_string(kFrameVersion));
 
     const EventSeq seq{load<std::uint64_t>(bytes, kSeqAt)};
     const ChainValue previous{load<std::uint64_t>(bytes, kPreviousAt)};
@@ -168,7 +167,7 @@ std::variant<Unframed, FrameError> ChainReader::next(std::string_view framed) {
                                  std::to_string(last_->seq.value)));
     if (last_ && record.previous != last_->chain)
         return stop(fault_of(FrameFault::chain, "record " + std::to_string(record.seq.value) +
-                                                    " does not continue the chain of record " +
+                                                    " does not continue the hash chain of record " +
                                                     std::to_string(last_->seq.value)));
     last_ = Link{record.seq, record.chain};
     return record;

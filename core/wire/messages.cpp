@@ -63,7 +63,7 @@ std::variant<Event, WireError> decode_event(std::string_view bytes) {
     const std::size_t head = encode_as(event).size();
     auto unknown = unknown_in(bytes.substr(std::min(head, bytes.size())));
     if (!unknown)
-        return WireError{is_message(bytes) ? "the event does not hold one observation"
+        return WireError{is_message(bytes) ? "the event does not contain exactly one observation"
                                            : "these bytes are not a valid event"};
     event.observation = std::move(*unknown);
     if (encode(event) != bytes) return not_understood(bytes, "event");

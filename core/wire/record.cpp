@@ -67,7 +67,7 @@ std::string readable(std::string_view text) {
 // protobuf marks the place of an error in further lines.
 std::string in_one_line(std::string text) {
     std::replace(text.begin(), text.end(), '\n', ' ');
-    return text.empty() ? "it is not JSON" : text;
+    return text.empty() ? "not valid JSON" : text;
 }
 
 ClusterRecord readable(ClusterRecord record) {
@@ -83,9 +83,10 @@ ClusterRecord readable(ClusterRecord record) {
 }
 
 std::string in_words(const ReadError& error) {
-    if (!error.key) return "stage is missing or not known";
+    if (!error.key) return "the stage field is missing or invalid";
     const std::string name = "replica " + std::to_string(*error.key);
-    return error.is_double ? name + " is there twice" : name + ": claim is missing or not known";
+    return error.is_double ? name + " is listed twice"
+                           : name + ": the claim field is missing or invalid";
 }
 
 }  // namespace

@@ -13,9 +13,9 @@ controlPlane:
       # replica 0. See docs/kubernetes/migrate.md.
       embedded:
         # enabled: true  # the default, unless another store is enabled
-        migrateFromDeployedEtcd: false  # copy the data of `deploy` below, which keeps running
+        migrateFromDeployedEtcd: false  # copy the data from the `deploy` etcd below, which keeps running
         snapshotCount: 0  # etcd's --snapshot-count; 0 means 10000
-        extraArgs: []  # more etcd flags, as --flag=value; flags that Quorate manages are refused
+        extraArgs: []  # extra etcd flags, as --flag=value; flags that Quorate manages are refused
       external:
         enabled: false
       # A plain etcd in the StatefulSet <release>-etcd instead. Quorate does not heal it.
@@ -77,15 +77,15 @@ controlPlane:
     env: []
     enableServiceLinks: false
 
-    # Without replicas, a new cluster gets 1, and an upgrade of a cluster of any other size is refused.
-    highAvailability: {}  # {replicas: 3} or 5 survives failures; 0 pauses the cluster
+    # If replicas is not set, a new cluster gets 1, and the chart refuses to upgrade a cluster of any other size.
+    highAvailability: {}  # such as {replicas: 3}; use 3 or 5 to tolerate failures, or 0 to pause the cluster
 
     scheduling:
       podManagementPolicy: Parallel  # or OrderedReady; to change it later, run kubectl quorate policy
       nodeSelector: {}
-      affinity: {}  # empty: replicas prefer different nodes
+      affinity: {}  # if empty, replicas prefer different nodes
       tolerations: []
-      topologySpreadConstraints: []  # empty: replicas prefer different zones
+      topologySpreadConstraints: []  # if empty, replicas prefer different zones
       priorityClassName: ""
 
     persistence:
@@ -143,7 +143,7 @@ quorate:
   image:
     registry: localhost
     repository: quorate
-    tag: ""  # empty: the chart's appVersion
+    tag: ""  # defaults to the chart's appVersion
     digest: ""  # sha256:..., instead of the tag
     pullPolicy: IfNotPresent
     pullSecrets: []
@@ -168,11 +168,11 @@ quorate:
 
   # Scheduled or continuous backups. See docs/kubernetes/backup.md#backups
   backup:
-    schedule: ""  # such as "0 */6 * * *"; empty: none
+    schedule: ""  # such as "0 */6 * * *"; if empty, no snapshots are scheduled
     continuous: false  # take a daily snapshot, and store every later change within seconds
     timeZone: ""  # such as Europe/Berlin; defaults to the controller manager's time zone
-    store: ""  # s3://bucket/prefix, or file:///backup with a claim
-    volumeClaim: ""  # mounted at /backup
+    store: ""  # s3://bucket/prefix, or file:///backup with volumeClaim
+    volumeClaim: ""  # name of a PersistentVolumeClaim to mount at /backup
     credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL
     keep: ""  # such as last=3,daily=7,monthly=12; if empty, all snapshots are kept
@@ -184,7 +184,7 @@ quorate:
   beginFrom:
     store: ""  # s3://bucket/prefix, or file:///path on a volume in addVolumes
     snapshot: ""  # defaults to the newest
-    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; more in controlPlane.statefulSet.env
+    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; put other variables in controlPlane.statefulSet.env
     identity: ""  # for an encrypted snapshot: path of the private key, on a volume in addVolumes
 
   podDisruptionBudget:
@@ -200,7 +200,7 @@ quorate:
       enabled: false
       interval: 30s
       labels: {}
-      from:  # the pods that may read metrics, as peers of a NetworkPolicy
+      from:  # NetworkPolicy peers that may scrape metrics
         - namespaceSelector: {}
           podSelector:
             matchLabels: {app.kubernetes.io/name: prometheus}

@@ -234,7 +234,7 @@
       ["Observed", chosen.observed ? [chosen.observed] : []],
       ["Reasons", linesOf(chosen.reasons)],
       ["Commands", linesOf(chosen.commands)],
-      ["Known then", linesOf(chosen.known)],
+      ["Known at the time", linesOf(chosen.known)],
     ]) {
       if (lines.length === 0) continue;
       const section = panel.append("section");

@@ -150,7 +150,7 @@ std::optional<Refused> Agent::desired_moved_on() {
     if (auto no = api_refuses()) return no;
     if (world_.no_set()) return Refused{Refusal::precondition, "404 there is no StatefulSet"};
     if (!post_desired(world_.store.desired)) return std::nullopt;
-    return Refused{Refusal::precondition, "other replicas are desired now"};
+    return Refused{Refusal::precondition, "the desired replica count has changed"};
 }
 
 }  // namespace quorate::sim

@@ -275,7 +275,7 @@ struct Agent::Carry {
             world.kernel.streams.chance(agent.self_, Purpose::conflict, world.conflicts_percent);
         if (loses || !world.store.swap(body)) {
             agent.post(RecordSeen{world.store.record, {}});
-            return refuse(Refusal::conflict, "the record moved on");
+            return refuse(Refusal::conflict, "the cluster record has changed");
         }
         world.oracles.recorded(*world.store.record);
         world.store_changed();
@@ -411,7 +411,7 @@ void Agent::execute(std::uint32_t slot) {
     waiting_[slot].free = true;
     if (waiting.begun) return answer(waiting, Done{});
     if (ends_in_etcd(waiting.command.body) && now() >= waiting.command.deadline)
-        return answer(waiting, Refused{Refusal::precondition, "its time has passed"});
+        return answer(waiting, Refused{Refusal::precondition, "the command's deadline has passed"});
     if (rests_on_desired(waiting.command.body))
         if (auto no = desired_moved_on()) return answer(waiting, std::move(*no));
     world_.oracles.carrying_out(self_, waiting.command);

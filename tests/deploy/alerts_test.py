@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """When the chart's alerts fire: promtool plays cases on the rules as the chart renders them.
+Every alert must also have the layout of a problem in `quorate status`.
 
 usage: alerts_test.py ROOT
 
-Without promtool (Debian's package prometheus) it skips.
+Without promtool (Debian's package prometheus) it checks the layout and skips the rest.
 """
 
 import pathlib
@@ -24,6 +25,24 @@ def rules_in(manifests):
     return textwrap.dedent(rule.partition("\nspec:\n")[2])
 
 
+def layout_faults(alert):
+    """The parts of the layout that an alert of release q in namespace ns lacks."""
+    if pending := re.search(r"^ +for: (\w+)$", alert, re.MULTILINE):
+        since = f"for at least {pending[1]}"
+    elif window := re.search(r"\[(\d+[smhd])\]", alert):
+        since = f"in the last {window[1]}"
+    else:
+        since = "as of the last check"
+    parts = {
+        f'the summary "[replica K of ]cluster ns/q, {since}: WHAT"': rf'summary: "(replica 0 of )?cluster ns/q, {since}: .+"$',
+        'the lines "Quorate:" and "next step:"': r"description: \|-\n +Quorate: .+\n +next step: .+$",
+        "a command with release and namespace, and no placeholder":
+            r"next step: .+: kubectl [a-z /]+\bq(-[a-z0-9]+)? --namespace ns( [a-z0-9-]+)*$",
+    }
+    fired = alert.replace("{{ $labels.replica }}", "0")
+    return [part for part, pattern in parts.items() if not re.search(pattern, fired, re.MULTILINE)]
+
+
 def play(rules, cases):
     with tempfile.TemporaryDirectory() as directory:
         (pathlib.Path(directory) / "rules.yaml").write_text(rules)
@@ -32,11 +51,16 @@ def play(rules, cases):
 
 
 def main(root):
+    plays = [(rules_in((root / f"tests/golden/chart/{golden}.yaml").read_text()), (root / "tests/deploy" / cases).read_text())
+             for golden, cases in CASES.items()]
+    faults = {f"{alert.split()[0]} lacks {part}"
+              for rules, _ in plays for alert in rules.split("- alert: ")[1:] for part in layout_faults(alert)}
+    if faults:
+        print(*sorted(faults), sep="\n")
+        return 1
     if not shutil.which("promtool"):
         print("skipped: no promtool; tools/setup --test installs it")
         return SKIPPED
-    plays = [(rules_in((root / f"tests/golden/chart/{golden}.yaml").read_text()), (root / "tests/deploy" / cases).read_text())
-             for golden, cases in CASES.items()]
     alerts = {name for rules, _ in plays for name in re.findall(r"alert: (\w+)", rules)}
     untested = [name for name in sorted(alerts) if not any(f'alertname="{name}"' in cases for _, cases in plays)]
     if untested:

@@ -165,10 +165,10 @@ class Refused(unittest.TestCase):
 
     def test_an_admission_policy_that_the_cluster_does_not_have(self):
         made = template("--set", ON, "--set", "quorate.admissionPolicy.enabled=true", "--kube-version", "1.29.4")
-        self.assertIn("quorate.admissionPolicy.enabled: true needs Kubernetes 1.30, and this is v1.29.4", made.stderr)
+        self.assertIn("quorate.admissionPolicy.enabled: true needs Kubernetes 1.30 or later, but this cluster runs v1.29.4", made.stderr)
 
     def test_a_release_whose_name_is_too_long_for_a_stateful_set(self):
-        self.refuses([ON], "52 at most", release="q" * 53)
+        self.refuses([ON], "limited to 52", release="q" * 53)
         self.assertEqual(template("--set", ON, release="q" * 52).returncode, 0)
 
 
@@ -266,10 +266,6 @@ class Laws(unittest.TestCase):
         before, after = (text.partition("\nkind: StatefulSet\n")[2] for text in (rendered(), rendered("quorate.clients={a}")))
         self.assertIn("checksum/config", before)
         self.assertEqual(before, after)
-
-    def test_every_alert_says_what_quorate_does_or_what_to_run(self):
-        for alert in (GOLDEN / "continuous-backup.yaml").read_text().split("- alert: ")[1:]:
-            self.assertRegex(alert, r"summary: .*ns/q.*\n +description: .*(Quorate|kubectl)")
 
     def test_scaling_changes_no_pod(self):
         one, five = (rendered(ON, f"controlPlane.statefulSet.highAvailability.replicas={n}") for n in (1, 5))

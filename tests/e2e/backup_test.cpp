@@ -89,8 +89,8 @@ struct LongBackup : testing::Test {
     std::size_t snapshots() const {
         const std::string log = text_of(dir / "follow.log");
         std::size_t count = 0;
-        for (std::size_t at = log.find("follows"); at != std::string::npos;
-             at = log.find("follows", at + 1))
+        for (std::size_t at = log.find("all later changes"); at != std::string::npos;
+             at = log.find("all later changes", at + 1))
             ++count;
         return count;
     }
@@ -165,8 +165,8 @@ TEST_F(LongBackup, MissesNoChangeWhereverItsWritersAreKilled) {
     });
     EXPECT_EQ(content_of(db), now) << text_of(dir / "follow.log");
     const std::string log = text_of(dir / "follow.log");
-    EXPECT_NE(log.find("continues from"), std::string::npos) << log;
-    EXPECT_EQ(log.find("begins with a new snapshot"), std::string::npos) << log;
+    EXPECT_NE(log.find("continuing from"), std::string::npos) << log;
+    EXPECT_EQ(log.find("starting over with a new snapshot"), std::string::npos) << log;
 }
 
 TEST_F(LongBackup, ListsOnlyWholeSnapshotsWhereverACreationIsKilled) {

@@ -66,7 +66,11 @@ class ApiLoad {
         return {std::prev(next)->second, next->second};
     }
     void expect_every_object_as_acknowledged() const {
-        const Json list = Json::parse(control_plane_.kubectl({"get", "--raw", path}).out);
+        // Until its watch cache is filled, an API server refuses lists without a limit.
+        const Ran listed =
+            control_plane_.kubectl({"get", "--raw", path + std::string("?limit=1000000")});
+        ASSERT_EQ(listed.status, 0) << listed.err;
+        const Json list = Json::parse(listed.out);
         std::map<std::string, Json> found;
         for (const Json& object : list.at("items"))
             found[object["metadata"]["name"]] = essence(object);

@@ -97,8 +97,9 @@ TEST_F(Discontinuity, AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory) {
     cluster().await_replaced(1, id);
     cluster().await_steady(3);
     EXPECT_TRUE(cluster().has_set_aside(1, "behind-peers-memory"));
-    EXPECT_NE(cluster().command({"explain", "--last", "400"}).out.find("remembers it at term"),
-              std::string::npos);
+    EXPECT_NE(
+        cluster().command({"explain", "--last", "400"}).out.find("last saw this volume at term"),
+        std::string::npos);
     EXPECT_TRUE(writer().goes_on());
 }
 

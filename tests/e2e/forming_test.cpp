@@ -50,7 +50,7 @@ TEST_F(Forming, DownStopsTheLeaderLast) {
     });
     cluster().stop_all();
     const std::string said = cluster().said();
-    const std::size_t last = said.rfind(": agent is being stopped");
+    const std::size_t last = said.rfind(": stopping the agent");
     EXPECT_EQ(said.at(last - 1), '2') << said;
     cluster().start();
     cluster().await_steady(3);

@@ -17,7 +17,7 @@ struct LiveView : Lifecycle {
 
 TEST_F(LiveView, SaysPlainLinesWhereThereIsNoTerminal) {
     form({.replicas = 1, .policy = "parallel", .set = {}});
-    await_said("etcd serves");
+    await_said("etcd is serving");
     EXPECT_EQ(cluster().said().find('\x1b'), std::string::npos) << cluster().said();
     cluster().kill_etcd(0);
     await_said("etcd exited");
@@ -36,7 +36,7 @@ TEST_F(LiveView, DrawsMembersAndDecisionsInPlaceOnATerminal) {
     const std::string other_screen = "\x1b[?1049h";
     const std::string first_screen = "\x1b[?1049l";
     await_said("leader");
-    await_said("writes to the record what");
+    await_said("writes the state of the");
     EXPECT_EQ(cluster().said().rfind(other_screen), cluster().said().find(other_screen));
     EXPECT_EQ(cluster().said().find("\x1b[2J"), std::string::npos) << "a cleared screen flickers";
     EXPECT_EQ(cluster().said().find(first_screen), std::string::npos);

@@ -73,7 +73,7 @@ struct MigrationSources : testing::Test {
 TEST_F(MigrationSources, ThePlanNamesTheClientsAndRefusesWhatCannotMove) {
     const Cluster cluster(single({"etcd_arguments=--quota-backend-bytes=16777216"}));
     fs::create_directory(data);
-    expect_refusal(cluster, "neither a state.db nor data of etcd");
+    expect_refusal(cluster, "neither a state.db nor etcd data");
     make_table();
     const auto planned = plan(cluster);
     EXPECT_NE(planned["clients"].dump().find("(pid " + std::to_string(::getpid()) + ")"),
@@ -102,7 +102,7 @@ TEST_F(MigrationSources, ThePlanRefusesADiskThatIsTooSmall) {
     make_table();
     plan(cluster);
     execute("UPDATE kine SET value = zeroblob(60000000)");
-    expect_refusal(cluster, "are free; free some there");
+    expect_refusal(cluster, "are free; free up space on that disk");
     cluster.stop_all();
     disk.reset();
 }
@@ -123,7 +123,7 @@ TEST_F(MigrationSources, AKilledEtcdMovesInAndStartsAgainOnlyAfterAbort) {
     const Cluster cluster(single());
     start_etcd(cluster, data);
     ASSERT_TRUE(serves());
-    expect_refusal(cluster, "is used by a running etcd");
+    expect_refusal(cluster, "is in use by a running etcd");
     for (const char* key : {"/a", "/b", "/a"})
         ASSERT_TRUE(std::holds_alternative<Revision>(client->put(key, "x", seconds(30))));
     old.kill();  // the last writes are only in its log

@@ -6,7 +6,8 @@
 // And those about addresses that are not known yet, and about another store that moves into etcd:
 //   siderolabs/talos#11257   Dns.ThatAnswersLateKeepsNoReplicaOut of tests/kube
 //   clastix/kamaji#1080      Migration.EveryRevisionOfKineStaysWhileClientsWrite
-//   kubernetes/kops#6764     tests/deploy/chart_test.py test_a_deployed_etcd_is_migrated_or_abandoned
+//   kubernetes/kops#6764     tests/deploy/chart_test.py
+//   test_a_deployed_etcd_is_migrated_or_abandoned
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -46,7 +47,7 @@ struct PublicCases : testing::Test {
                                      cluster.layout().root()},
             dir / "follow.log");
         cluster.await("the first snapshot", [&] {
-            return text_of(dir / "follow.log").find("follows") != std::string::npos;
+            return text_of(dir / "follow.log").find("all later changes") != std::string::npos;
         });
         return follower;
     }
@@ -116,7 +117,7 @@ TEST_F(PublicCases, Rancher42472OnlyThePlannedContentIsRestored) {
     const std::string token = nlohmann::json::parse(plan.out)["token"];
     const Ran applied = cluster.command({"restore", "apply", "--token", token});
     EXPECT_EQ(applied.status, 7);
-    EXPECT_NE(applied.err.find("plan it again"), std::string::npos) << applied.err;
+    EXPECT_NE(applied.err.find("plan the restore again"), std::string::npos) << applied.err;
     EXPECT_EQ(get(cluster, "a"), "value");
 }
 
@@ -139,7 +140,7 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
     cluster.start();
     cluster.await_steady(1);
     put(cluster, "a", "value");
-    said("begins with a new snapshot");
+    said("starting over with a new snapshot");
 }
 
 // k3s-io/k3s#8824: the running database was moved away before the source turned out to be cut off.
@@ -255,7 +256,7 @@ TEST_F(PublicCases, Microk8s4259ASnapshotThatShrankIsReported) {
         cluster.serving_client()->erase(std::to_string(i), seconds(30));
     const Ran second = cluster.command({"snapshot", "create", store});
     ASSERT_EQ(second.status, 0) << second.err;
-    EXPECT_NE(second.err.find("holds 1 key; the one before it held 40"), std::string::npos)
+    EXPECT_NE(second.err.find("holds 1 key; the previous snapshot held 40"), std::string::npos)
         << second.err;
 }
 
@@ -320,7 +321,7 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
     // The member answers, and only the agent is refused: nothing is lost.
     cluster.await("the reason", [&] {
         const std::string status = cluster.command({"status"}).out;
-        return status.find("authentication refuses the agents") != std::string::npos;
+        return status.find("authentication rejects the agents") != std::string::npos;
     });
     EXPECT_EQ(cluster.member(0)["ready"], true);
     const std::string as_root = "--user root:pw ";

@@ -201,7 +201,7 @@ TEST_P(SnapshotsOfOneRelease, AreFollowedByEveryChange) {
         {quorate_binary(), "snapshot", "follow", store, "--dir", cluster().layout().root()},
         dir / "follow.log");
     cluster().await("the first snapshot", [&] {
-        return text_of(dir / "follow.log").find("follows") != std::string::npos;
+        return text_of(dir / "follow.log").find("all later changes") != std::string::npos;
     });
     EXPECT_TRUE(writer().goes_on(200));
     writer().stop();
@@ -416,7 +416,7 @@ esac
     EXPECT_TRUE(has_key);
     EXPECT_EQ(in_pod({"delete", place, "no-such"}).status, 2) << "the exit code comes through";
     EXPECT_EQ(in_pod({"delete", place, name}).status, 0);
-    EXPECT_EQ(in_pod({"list", place}).out, "there is no snapshot\n");
+    EXPECT_EQ(in_pod({"list", place}).out, "no snapshots found\n");
 }
 
 INSTANTIATE_TEST_SUITE_P(Etcd, SnapshotsOfOneRelease, testing::Values("3.6"));

@@ -156,7 +156,7 @@ TEST_F(Upgrade, NewerDataIsNotStartedByAnOlderBinaryAndGoesOnWithItsOwn) {
     await_agreed("3.6");
     swap_all(etcd_3_5);
     const auto parked = await_parked();
-    EXPECT_TRUE(has(parked["reason"], "the data is of etcd 3.6")) << parked;
+    EXPECT_TRUE(has(parked["reason"], "the data was written by etcd 3.6")) << parked;
     EXPECT_TRUE(has(parked["next_step"], "run etcd 3.6 again")) << parked;
     EXPECT_TRUE(has(parked["next_step"], "etcdctl downgrade enable 3.5")) << parked;
     for (int i = 0; i < 3; ++i)

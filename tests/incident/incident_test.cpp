@@ -69,12 +69,14 @@ class Summary : public testing::Test {
     std::vector<Account> accounts;
 };
 
-TEST_F(Summary, WithoutEventsAllIsUnknown) { EXPECT_SAYS("Faults are unknown."); }
+TEST_F(Summary, WithoutEventsAllIsUnknown) {
+    EXPECT_SAYS("It is not known whether any faults occurred.");
+}
 
 TEST_F(Summary, AHealthyClusterHasNoFault) {
     begin(1);
     probe(0, 30, "sss");
-    EXPECT_SAYS("what replicas 1 and 2 saw and did is unknown.");
+    EXPECT_SAYS("events on replicas 1 and 2 are unknown.");
     EXPECT_SAYS("The journals show no fault. The journals show no loss of quorum.");
     EXPECT_SAYS("replicas 0, 1 and 2 were serving (leader: replica 0, term 2).");
 }
@@ -113,7 +115,7 @@ TEST_F(Summary, TheTimeAfterACrashIsUnknown) {
     begin(1);
     probe(0, 10, "sss");
     start(0, 15);
-    EXPECT_SAYS("restarted without a clean stop");
+    EXPECT_SAYS("restarted after an unclean shutdown");
     EXPECT_SAYS("quorum is unknown for 5.0 s from 00:00:10.");
 }
 

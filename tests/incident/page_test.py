@@ -47,7 +47,7 @@ class Command(InFolder):
     def test_a_damaged_journal_is_named_and_the_others_are_used(self):
         (self.folder / "cut.journal").write_bytes((JOURNALS / "replica-2.journal").read_bytes()[:5000])
         ran = self.quorate("report", JOURNALS / "replica-0.journal", "cut.journal")
-        self.assertIn("what replicas 1 and 2 saw and did is unknown", ran.stdout)
+        self.assertIn("events on replicas 1 and 2 are unknown", ran.stdout)
         self.assertNotIn("replica 0 stopped answering", ran.stdout)  # it was stopped, and took long
         self.assertIn("Left out: cut.journal", ran.stderr)
 

@@ -85,7 +85,8 @@ TEST_F(Conditions, FollowALostQuorumAndItsReturn) {
         wait_for("Quorum=False", 0);
         wait_for("Member=False", 0);
         cluster().await("the word of how many are left", [&] {
-            return condition(0, "Quorum").value("message", "") == "1 of 3 voters answers";
+            return condition(0, "Quorum").value("message", "").find("(1 of 3 voters answers)") !=
+                   std::string::npos;
         });
     }
     for (const int ordinal : {0, 1, 2}) {

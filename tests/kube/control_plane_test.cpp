@@ -183,7 +183,7 @@ TEST_F(VirtualCluster, LosesNothingWhileAPodIsDeletedAndWhileAnApiServerIsKilled
     await_serving(0);
     EXPECT_EQ(cluster().process_in(0, "etcd"), etcd) << "its restart does not touch etcd";
     EXPECT_EQ(cluster().restarts(0), 0);
-    EXPECT_NE(cluster().logs(0).find("control plane: ended by itself, signal 9"),
+    EXPECT_NE(cluster().logs(0).find("control plane: exited unexpectedly, signal 9"),
               std::string::npos);
     EXPECT_TRUE(creator.goes_on()) << cluster().picture();
     creator.stop();

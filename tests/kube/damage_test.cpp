@@ -117,7 +117,7 @@ TEST_F(Damage, AClaimOfAnotherClusterIsReportedAndNotTouched) {
     fs::remove_all(volume / "pki");
     cluster().await("a parked replica", [&] {
         const Json now = cluster().status(2);
-        return now.is_object() && now.dump().find("data of another cluster") != std::string::npos;
+        return now.is_object() && now.dump().find("data from another cluster") != std::string::npos;
     });
     expect_untouched();
 

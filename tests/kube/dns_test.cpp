@@ -83,7 +83,7 @@ TEST_F(Dns, ThatAnswersNothingCostsNoMemberItsPlace) {
     cluster().await("the next step of a replica that finds no quorum", [&] {
         const Json parked = cluster().status(1)["view"]["parked"];
         return parked.is_object() && parked["next_step"].get<std::string>().starts_with(
-                                         "fix DNS first: replica 1 cannot look up q-0, q-2");
+                                         "fix DNS first: replica 1 cannot resolve q-0, q-2");
     });
     lab({"dns-resume"});
     expect_all_as_before(ids);
@@ -97,8 +97,9 @@ TEST_F(Dns, WithoutTheHeadlessServiceCostsNoMemberItsPlace) {
     const Words ids = cluster().member_ids(3);
     cluster().must_kubectl({"delete", "service", "q-headless"});
     restart(1);
-    await_words(0, host_of(1) + " does not resolve: nor does this replica, " + host_of(0));
-    await_words(1, "as without the headless Service");
+    await_words(
+        0, host_of(1) + " does not resolve: neither does this replica's own name, " + host_of(0));
+    await_words(1, "the headless Service may be missing");
     expect_writes_for(60s);
     EXPECT_EQ(cluster().member_ids(3), ids) << "no member was removed";
     cluster().upgrade({});

@@ -85,7 +85,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     const std::string members = must_quorate({"members"});
     for (int i = 0; i < 3; ++i)
         EXPECT_TRUE(has(members, cluster().member_id(i))) << members;
-    EXPECT_FALSE(has(members, "does not")) << members;
+    EXPECT_FALSE(has(members, "but not in")) << members;
 
     std::string printed;
     await_output({"explain", "--last", "50"}, "q is steady", printed);
@@ -98,7 +98,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     EXPECT_EQ(log.rfind("{\"level\":", 0), 0U) << log;
     const Ran whose = quorate({"log"});
     EXPECT_EQ(whose.status, 2) << whose.err;
-    EXPECT_TRUE(has(whose.err, "--replica: is missing")) << whose.err;
+    EXPECT_TRUE(has(whose.err, "--replica: is required")) << whose.err;
 
     // The plugin uses the verbs of a pod, which also show the whole cluster.
     cluster().await("a pod's own status to say steady", [&] {
@@ -125,7 +125,7 @@ TEST_F(Kubectl, AMissingRightToExecIsNamed) {
     EXPECT_TRUE(has(nothing.err, "cannot list resource \"statefulsets\"")) << nothing.err;
     const Ran not_found = quorate({"status", "other"});
     EXPECT_EQ(not_found.status, usage) << not_found.err;
-    EXPECT_TRUE(has(not_found.err, "there are: q")) << not_found.err;
+    EXPECT_TRUE(has(not_found.err, "available: q")) << not_found.err;
 }
 
 TEST_F(Kubectl, APodThatIsMissingIsNamedAndTheOthersAnswer) {
@@ -172,7 +172,7 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     const Ran members = quorate({"members", "q"});
     EXPECT_EQ(members.status, unreachable);
     EXPECT_TRUE(has(members.out, cluster().member_id(0))) << members.out;
-    EXPECT_TRUE(has(members.err, "as when quorum is lost; see kubectl quorate status q"))
+    EXPECT_TRUE(has(members.err, "so quorum may be lost; see kubectl quorate status q"))
         << members.err;
     const std::string explained = quorate({"explain", "q"}).out;
     EXPECT_TRUE(has(explained, "kubectl quorate recover plan q")) << explained;
@@ -240,7 +240,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
         const std::string done =
             must_quorate({"policy", word, "q", "--apply", word_after(plan, "--apply"), "--save",
                           directory.path()});
-        EXPECT_TRUE(has(done, "all 3 pods are the same and kept running")) << done;
+        EXPECT_TRUE(has(done, "all 3 pods kept running without a restart")) << done;
         const Json after = statefulset();
         EXPECT_NE(after["metadata"]["uid"], before["metadata"]["uid"]);
         Json spec = before["spec"];
@@ -339,7 +339,7 @@ TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {
     cluster().upgrade({"controlPlane.statefulSet.highAvailability.replicas=1"});
     std::string said;
     await_output({"status"}, "must specify limits.cpu", said);
-    cluster().upgrade({word_after(said, "--set")});
+    cluster().upgrade({"controlPlane.statefulSet.resources.limits.cpu=1"});
     await_output({"status"}, "cannot be pulled", said);
     cluster().upgrade({"quorate.image.repository=quorate"});
     cluster().kubectl({"delete", "pod", "q-0"});
@@ -363,10 +363,9 @@ TEST_F(Kubectl, StatusNamesTheMemoryLimitThatKillsEtcd) {
         said = quorate({"status"}).out;
         return has(said, limit + "256Mi");
     });
-    EXPECT_TRUE(has(said, "--reuse-values")) << said;
     EXPECT_FALSE(has(said, "recover plan")) << said;
-    cluster().upgrade({limit + "1Gi"});
-    cluster().kubectl({"delete", "pod", "q-0"});
+    const Ran typed = test::run({"sh", "-c", said.substr(said.rfind("): kubectl ") + 3)});
+    ASSERT_EQ(typed.status, 0) << said << typed.err;
     await_status_steady();
     EXPECT_EQ(cluster().member_ids(1), ids);
 }
@@ -419,7 +418,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
         return pod.is_object() && pod.value("/status/phase"_json_pointer, "") == "Running";
     });
     const std::string again = must_quorate({"restore", "plan", store, "q"});
-    EXPECT_TRUE(has(again, "no member serves")) << again;
+    EXPECT_TRUE(has(again, "no member is serving")) << again;
     must_quorate({"restore", "apply", store, "--token", word_after(again, "--token"), "q"});
     EXPECT_EQ(etcdctl(1, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(cluster().record().epoch, Epoch{3});

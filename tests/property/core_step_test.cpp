@@ -187,7 +187,7 @@ RC_GTEST_PROP(StepLaw, RulesComeToRest, ()) {
     for (const std::uint32_t number : piece()) {
         const Event event = life.next(state, number);
         Step done = step(std::move(state), event);
-        RC_ASSERT(done.next.replica.reason != "rules do not come to rest");
+        RC_ASSERT(done.next.replica.reason != "the rules are stuck in a loop");
         RC_ASSERT(done.decision.hits.size() < std::size_t{limits::turns_per_event_max});
         hits = std::max(hits, done.decision.hits.size());
         state = std::move(done.next);

@@ -1,10 +1,14 @@
 // What `quorate status` would print in simulated lives: whenever a replica is not ready, a finding
-// names it, a cause and a step; and where a life ends parked, the printed commands help.
+// names it, a cause and a step; and the steps help, where a life ends parked and in the middle of
+// one.
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <iostream>
+#include <list>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "core/findings.hpp"
 #include "sim/run/run.hpp"
@@ -47,6 +51,18 @@ struct StatusReader final : Onlooker {
     Instant next;
     std::set<Topic> topics;
     std::uint64_t degraded = 0;
+    std::map<std::string, int> kinds;  // of last findings: how many states were kept
+    std::set<std::string> kinds_of_this_life;
+    std::list<World> kept;
+
+    // A few states of each kind, from different lives.
+    void keep(const World& world, const Finding& last) {
+        std::string kind =
+            last.what.substr(0, last.what.find_first_of("(:;")) + last.doing + last.step;
+        std::erase_if(kind, [](char c) { return c < 'g' || c > 'z'; });  // also hexadecimal ids
+        if (kinds_of_this_life.insert(kind).second && kinds[kind]++ < 3)
+            kept.emplace_back(world).config.onlooker = nullptr;
+    }
 
     void said(const World&, const std::string&) override {}
     void decided(const World&, std::uint8_t, const Event&, const Decision&) override {}
@@ -56,6 +72,7 @@ struct StatusReader final : Onlooker {
         if (world.steady()) return;
         ++degraded;
         const std::vector<Finding> findings = findings_in(world);
+        if (!findings.empty() && world.store.desired.replicas > 0) keep(world, findings.back());
         for (const Finding& one : findings) {
             topics.insert(one.topic);
             EXPECT_FALSE(one.what.empty() || one.doing.empty() || one.step.empty())
@@ -73,6 +90,12 @@ struct StatusReader final : Onlooker {
     }
 };
 
+bool becomes_steady(World& world) {
+    for (int waited = 0; waited < 900 && !world.steady(); ++waited)
+        world.run_for(seconds(1));
+    return world.steady();
+}
+
 // Types the command that the status ends with, until there is none. True: that was all it took.
 // Other steps are left to sim/run/conclude.cpp, which follows them in every life.
 bool commands_heal(World& world) {
@@ -87,10 +110,7 @@ bool commands_heal(World& world) {
             world.scale(static_cast<std::uint32_t>(std::stoul(last.command[2])));
         else if (!world.approve_rebuild())
             break;
-        for (int waited = 0; waited < 600; ++waited) {
-            world.run_for(seconds(1));
-            if (world.steady()) return true;
-        }
+        if (becomes_steady(world)) return true;
     }
     ADD_FAILURE() << "the steps do not help: " << world.why_not_steady()
                   << printed(findings_in(world));
@@ -102,6 +122,7 @@ TEST(Lives, HaveAStatusThatNamesReplicaCauseAndAStepThatHelps) {
     constexpr std::uint64_t seeds = 240;
     StatusReader reader;
     std::uint64_t healed = 0;
+    std::uint64_t recovered = 0;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
         SCOPED_TRACE("seed " + std::to_string(seed));
         RunOptions options;
@@ -114,8 +135,17 @@ TEST(Lives, HaveAStatusThatNamesReplicaCauseAndAStepThatHelps) {
                             World after(end);
                             if (commands_heal(after)) ++healed;
                         }});
+        // The steps of a degraded cluster are to wait, or to repair a network, disk or process.
+        for (World& degraded : std::exchange(reader.kept, {})) {
+            SCOPED_TRACE("from" + printed(findings_in(degraded)));
+            degraded.end_faults();
+            if (becomes_steady(degraded) || commands_heal(degraded)) ++recovered;
+        }
+        reader.kinds_of_this_life.clear();
     }
-    std::cout << reader.degraded << " states read, " << healed << " parked lives healed\n";
+    std::cout << reader.degraded << " states read, " << healed << " parked lives healed, "
+              << recovered << " states of " << reader.kinds.size() << " kinds recovered\n";
+    EXPECT_GT(recovered, reader.kinds.size());
     EXPECT_EQ(reader.topics.size(), static_cast<std::size_t>(Topic::parked) + 1);
     EXPECT_GT(healed, seeds / 50);
 }

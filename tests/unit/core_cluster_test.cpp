@@ -293,7 +293,7 @@ State approved_beside(MemberId id, LogIndex index) {
 TEST(Rebuild, WaitsForAMemberThatAnswersAndReachedFurther) {
     const auto turn = turn_cluster(approved_beside(member_id(2), LogIndex{601}));
     ASSERT_EQ("C19 -> parked", moved(turn));
-    EXPECT_EQ("wait for its agent, or stop that replica", turn->next.next_step);
+    EXPECT_EQ("wait for that replica's agent, or stop the replica", turn->next.next_step);
 }
 
 TEST(Rebuild, DoesNotWaitForAMemberThatReachedNoFurther) {
@@ -313,7 +313,7 @@ TEST(Rebuild, WaitsForABestSurvivorThatIsScaledAway) {
     a_rebuild_is_approved(state);
     const auto turn = turn_cluster(state);
     ASSERT_EQ("C19 -> parked", moved(turn));
-    EXPECT_EQ("bring it back first; run: quorate scale 3", turn->next.next_step);
+    EXPECT_EQ("bring that replica back first; run: quorate scale 3", turn->next.next_step);
 }
 
 // The volume may be half rebuilt, so no other survivor takes its place.
@@ -322,7 +322,7 @@ TEST(Rebuild, NamesAnOrderedSurvivorThatIsScaledAwayOnce) {
     state.cluster.phase = rebuilding;
     the_ordered_survivor_is_scaled_away(state);
     state.cluster = turn_cluster(state)->next;
-    EXPECT_EQ("bring it back; run: quorate scale 3", state.cluster.next_step);
+    EXPECT_EQ("bring that replica back; run: quorate scale 3", state.cluster.next_step);
     EXPECT_EQ("none", moved(turn_cluster(state)));
 }
 

@@ -29,14 +29,14 @@ TEST(Rules, EachHasItsOwnIdAndAReason) {
 TEST(Explain, AMoveNamesItsPhases) {
     const RuleHit hit{X25, Machine::replica, Verdict::taken, 0, 4, Ordinal{1}, "rolled-back"};
     EXPECT_EQ(
-        "replica 1: the volume is not the continuation of what ran here; sets its data aside: "
+        "replica 1: the volume does not hold this replica's latest data; sets the data aside: "
         "rolled-back (X25 examining -> setting_aside)",
         explain(hit));
 }
 
 TEST(Explain, ARefusalNamesItsRule) {
     const RuleHit hit{H03, Machine::membership_change, Verdict::refused, 1, 1, Ordinal{2}, ""};
-    EXPECT_EQ("replica 2: refused: removes the member; quorum stays (H03)", explain(hit));
+    EXPECT_EQ("replica 2: refused: removes the member; quorum is preserved (H03)", explain(hit));
 }
 
 }  // namespace

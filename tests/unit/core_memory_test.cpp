@@ -310,7 +310,7 @@ TEST(PeersMemory, NothingIsFoundedWhileAnotherAgentKnowsACluster) {
     const Step known = observe(state, of_another(2, "0c6e"));
     EXPECT_FALSE(holds<WriteRecord>(known.decision));
     EXPECT_EQ(known.next.replica.phase, ReplicaPhase::parked);
-    EXPECT_NE(known.next.replica.reason.find("replica 2 knows 0c6e"), std::string::npos)
+    EXPECT_NE(known.next.replica.reason.find("replica 2 knows of 0c6e"), std::string::npos)
         << known.next.replica.reason;
     PeerReported moved_away = of_another(2, "");
     moved_away.report.sequence = 2;
@@ -372,7 +372,8 @@ TEST(PeersMemory, AVolumeThatAPeerRemembersFurtherIsSetAsideAndThePeerIsNamed) {
     EXPECT_EQ(step.next.replica.phase, ReplicaPhase::setting_aside);
     ASSERT_TRUE(holds<SetAsideData>(step.decision));
     const std::string said = explain(step.decision);
-    EXPECT_NE(said.find("behind-peers-memory: replica 2 remembers it at term 3 index 601, it ends "
+    EXPECT_NE(said.find("behind-peers-memory: replica 2 last saw this volume at term 3 index 601, "
+                        "but its log ends "
                         "at term 3 index 600"),
               std::string::npos)
         << said;

@@ -134,7 +134,7 @@ TEST(Invariant, ACommandThatKnowsTooLittleIsFound) {
     const auto found = violations(state, decision, counts);
     ASSERT_EQ(1U, found.size());
     EXPECT_EQ("S12", found[0].id);
-    EXPECT_EQ("DisarmCorrupt: evidence for the members must be linearizable, but is cached",
+    EXPECT_EQ("DisarmCorrupt: information about the members must be linearizable, but is cached",
               found[0].what);
     EXPECT_EQ(1U, counts.evidence);
 }

@@ -158,13 +158,14 @@ TEST(VersionGate, MembersAreNeverTwoMinorReleasesApart_U05) {
 
 TEST(VersionGate, EachReplicaBelowTheFloorIsNamed_U06) {
     VersionCase input = swapped(etcd_3_5_old, etcd_3_6);
-    EXPECT_TRUE(says(input, "this one last ran 3.5.23")) << words(input);
+    EXPECT_TRUE(says(input, "this replica last ran 3.5.23")) << words(input);
     EXPECT_TRUE(says(input, "replica 1 last ran 3.5.23")) << words(input);
-    EXPECT_TRUE(says(input, "run 3.5.x (>= 3.5.26) on every replica until all serve, then 3.6.16"));
+    EXPECT_TRUE(
+        says(input, "run 3.5.x (>= 3.5.26) on every replica until all are serving, then 3.6.16"));
     input.last = etcd_3_5;
     input.others[0].version = etcd_3_5;
     EXPECT_EQ("U06", closed_by(input));
-    EXPECT_FALSE(says(input, "this one"));
+    EXPECT_FALSE(says(input, "this replica"));
     EXPECT_FALSE(says(input, "replica 1 "));
     EXPECT_TRUE(says(input, "replica 2 last ran 3.5.23"));
     input.others[1].version = etcd_3_5;
@@ -285,7 +286,7 @@ TEST(VersionGate, WithoutADatabaseTheLogIsOfTheReleaseThatServedLast) {
     state.facts.disk->cluster_version = "";
     const auto turn = turn_replica(state);
     EXPECT_EQ("U02 -> parked", moved(turn));
-    EXPECT_EQ("the data is of etcd 3.5, but the binary is 3.4.23", turn->next.reason);
+    EXPECT_EQ("the data was written by etcd 3.5, but the binary is 3.4.23", turn->next.reason);
 }
 
 // The replica has run an older release since its cluster agreed on a newer one (swarm 27000010040).

@@ -29,8 +29,8 @@ TEST(VolumeTable, AnEventOfANewerReleaseParksTheReplica) {
     state.facts.unknown_event = "event type 99";
     EXPECT_EQ("X01 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
-        "this agent stopped deciding: it met an event that it does not know, or a fault of its "
-        "own: event type 99",
+        "this agent stopped making decisions after an unknown event or an internal error: event "
+        "type 99",
         turn_replica(state)->next.reason);
     EXPECT_EQ(unknown_event_step, turn_replica(state)->next.next_step);
 }
@@ -126,7 +126,8 @@ TEST(VolumeTable, ARecordThatWentBackDecidesNothing) {
     empty_the_volume(state);
     EXPECT_EQ("X07 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
-        "the cluster record went back, and this agent cannot put the newer one back: from revision "
+        "the cluster record was rolled back, and this agent cannot restore the newer version: from "
+        "revision "
         "40 to 12",
         turn_replica(state)->next.reason);
 }
@@ -193,7 +194,7 @@ TEST(VolumeTable, DataOfAnotherClusterIsLeftToAPerson) {
     State state = stopped();
     state.facts.disk->identity->lineage = Lineage{"older"};
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)));
-    EXPECT_EQ("this volume holds data of another cluster: older; the record is of 0c6e",
+    EXPECT_EQ("this volume holds data from another cluster: older; the record belongs to 0c6e",
               turn_replica(state)->next.reason);
     state.facts.record->replicas.erase(Ordinal{0});
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)))
@@ -210,7 +211,7 @@ TEST(VolumeTable, InACopyOfAClusterNothingStarts) {
     EXPECT_EQ("X28 -> claiming", moved(turn_replica(state))) << "a record of an older release";
     state.facts.record->home = "db/db";
     EXPECT_EQ("X32 -> parked", moved(turn_replica(state)));
-    EXPECT_NE(turn_replica(state)->next.reason.find("made for db/db, and this is copy/db"),
+    EXPECT_NE(turn_replica(state)->next.reason.find("created for db/db, but this is copy/db"),
               std::string::npos);
     state.facts.disk = DiskReport{};
     EXPECT_EQ("X32 -> parked", moved(turn_replica(state)))
@@ -246,7 +247,7 @@ TEST(VolumeTable, DataThatCannotBeContinuedIsKeptUntilAQuorumServesWithoutIt) {
     none_serves(state, state.facts.settings.policy.quorum_lost_after);
     EXPECT_EQ("X18 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
-        "this volume cannot be used, and no other member serves; nothing was moved: "
+        "this volume cannot be used, and no other member is serving; nothing was moved: "
         "rolled-back, up to term 3 index 600",
         turn_replica(state)->next.reason);
 }
@@ -392,8 +393,8 @@ TEST(VolumeTable, AnOrderToRebuildWaitsForAVolumeThatIsMountedElsewhere) {
     const auto turn = turn_replica(state);
     EXPECT_EQ("X37 -> parked", moved(turn));
     EXPECT_EQ(
-        "the volume of another replica is mounted here, and the ordered rebuild needs this "
-        "replica's own: it belongs to replica 1",
+        "another replica's volume is mounted here, but the pending rebuild needs this replica's "
+        "own volume: it belongs to replica 1",
         turn->next.reason);
     state.facts.disk->identity->lineage = Lineage{"another"};
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)));
@@ -549,7 +550,7 @@ TEST(VolumeTable, NothingIsFoundedWhileAnotherAgentKnowsACluster) {
     State state = without_a_cluster();
     state.facts.peers[Ordinal{2}].report.founded = Lineage{"0c6e"};
     EXPECT_EQ("X21 -> parked", moved(turn_replica(state)));
-    EXPECT_NE(turn_replica(state)->next.reason.find("replica 2 knows 0c6e"), std::string::npos);
+    EXPECT_NE(turn_replica(state)->next.reason.find("replica 2 knows of 0c6e"), std::string::npos);
 }
 
 TEST(VolumeTable, AVolumeThatDoesNotContinueItsMemberIsSetAsideUnderItsCause) {

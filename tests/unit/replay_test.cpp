@@ -125,7 +125,7 @@ TEST_F(Replay, OfSomeMistakesTheFirstIsReported) {
         Drop(seq + 1);
         EXPECT_EQ(Verdict(), std::to_string(seq) + ": the resulting state differs");
         Entry(seq).digest ^= 1;
-        EXPECT_EQ(Verdict(), std::to_string(seq + 1) + ": the record is missing or out of place");
+        EXPECT_EQ(Verdict(), std::to_string(seq + 1) + ": the record is missing or out of order");
         journal_ = whole;
     }
 }
@@ -141,19 +141,19 @@ TEST_F(Replay, AnotherEventIsLocatedWhereItActs) {
 TEST_F(Replay, ADroppedRecordIsLocated) {
     Live(10);
     Drop(4);
-    EXPECT_EQ(Verdict(), "4: the record is missing or out of place");
+    EXPECT_EQ(Verdict(), "4: the record is missing or out of order");
 }
 
 TEST_F(Replay, SwappedRecordsAreLocated) {
     Live(10);
     std::swap(journal_.records[3], journal_.records[4]);
-    EXPECT_EQ(Verdict(), "4: the record is missing or out of place");
+    EXPECT_EQ(Verdict(), "4: the record is missing or out of order");
 }
 
 TEST_F(Replay, SwappedContentIsLocated) {
     Live(10);
     std::swap(Entry(4), Entry(5));
-    EXPECT_EQ(Verdict(), "4: the record holds another event");
+    EXPECT_EQ(Verdict(), "4: the record contains a different event");
 }
 
 TEST_F(Replay, AnEventThatCannotBeReadIsLocated) {
@@ -176,7 +176,7 @@ TEST_F(Replay, ASnapshotOfAnotherEventIsNoBeginning) {
     moved.moved = whole.snapshot();
     moved.moved->at.value += 1;
     EXPECT_EQ(replay::replay(moved).divergence.value().what,
-              "the snapshot belongs to another event");
+              "the snapshot was taken at a different event");
     moved.moved->bytes = "\xff";
     EXPECT_EQ(replay::replay(moved).divergence.value().what, "the snapshot cannot be read");
 }
@@ -194,7 +194,8 @@ TEST_F(Replay, BothDecisionsArePrinted) {
     Entry(seq).decision = wire::encode(Decision{});
     const replay::Divergence divergence = replay::replay(journal_).divergence.value();
     EXPECT_EQ(divergence.expected, "nothing decided");
-    EXPECT_NE(divergence.got.find("different from byte 0"), std::string::npos) << divergence.got;
+    EXPECT_NE(divergence.got.find("first difference at byte 0"), std::string::npos)
+        << divergence.got;
     EXPECT_NE(replay::explain(replay::replay(journal_)).find("journal: nothing decided"),
               std::string::npos);
 }
@@ -242,13 +243,13 @@ TEST_F(ReplayOfTwoReleases, TheStateThatWasTakenOverMustFit) {
     Entry(taken_over_).taken_over = wire::encode(State{});
     const auto divergence = replay::replay(journal_, "0.2.0 b").divergence;
     ASSERT_TRUE(divergence);
-    EXPECT_EQ(divergence->what, "the state that was taken over cannot be used");
+    EXPECT_EQ(divergence->what, "the state inherited from the previous release cannot be used");
 }
 
 TEST_F(ReplayOfTwoReleases, TheTimelineSaysWhichReleaseWrites) {
     const std::string text = replay::render(journal_);
-    EXPECT_EQ(text.find("release 0.1.0 a writes from here on\n"), 0U);
-    EXPECT_NE(text.find("\nrelease 0.2.0 b writes from here on\n"), std::string::npos);
+    EXPECT_EQ(text.find("release 0.1.0 a wrote the following events\n"), 0U);
+    EXPECT_NE(text.find("\nrelease 0.2.0 b wrote the following events\n"), std::string::npos);
 }
 
 TEST_F(Replay, TheTimelinePrintsWhatWhyAndWhatForInOrder) {

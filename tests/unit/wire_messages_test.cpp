@@ -99,7 +99,7 @@ TEST(WireDecision, HasTheseBytes) {
 TEST(WireDecision, ACommandOfTheFutureIsAnError) {
     const std::string bytes = Field(2, "\x08\x01" + Field(99, ""));
     EXPECT_EQ(std::get<wire::WireError>(wire::decode_decision(bytes)).what,
-              "the decision holds something that this release does not know");
+              "the decision contains data that this release does not recognize");
 }
 
 const std::string kDigest = '\x19' + std::string("12345678");  // field 3, eight bytes
@@ -132,7 +132,7 @@ TEST(WireEntry, ThatNoReleaseWritesIsAnError) {
              std::string("\x0a\x81\0e", 4),           // a length in more bytes than necessary
          })
         EXPECT_EQ(std::get<wire::WireError>(wire::view_entry(bytes)).what,
-                  "the journal entry holds something that this release does not know")
+                  "the journal entry contains data that this release does not recognize")
             << Hex(bytes);
 }
 
@@ -245,13 +245,13 @@ TEST(WireRecord, ItsFieldsMayBeLeftOut) {
 
 TEST(WireRecord, WhatIsNotUnderstoodIsRefusedWithItsReason) {
     EXPECT_EQ(WhyNot(R"({"stage": "formed", "colour": 1})"), "colour: Cannot find field.");
-    EXPECT_EQ(WhyNot(R"({"revision": "1"})"), "stage is missing or not known");
-    EXPECT_EQ(WhyNot(R"({"stage": 99})"), "stage is missing or not known");
+    EXPECT_EQ(WhyNot(R"({"revision": "1"})"), "the stage field is missing or invalid");
+    EXPECT_EQ(WhyNot(R"({"stage": 99})"), "the stage field is missing or invalid");
     EXPECT_EQ(WhyNot(R"({"stage": "formed", "replicas": [{"ordinal": 2}]})"),
-              "replica 2: claim is missing or not known");
+              "replica 2: the claim field is missing or invalid");
     EXPECT_EQ(
         WhyNot(R"({"stage": "formed", "replicas": [{"claim": "empty"}, {"claim": "empty"}]})"),
-        "replica 0 is there twice");
+        "replica 0 is listed twice");
     EXPECT_NE(WhyNot(R"({"stage": "dreaming"})"), "");
     EXPECT_NE(WhyNot("{"), "");
     EXPECT_NE(WhyNot(""), "");

@@ -27,7 +27,7 @@ Exit say(const CLI::App& app, const CLI::ParseError& error) {
         verbs.push_back(verb->get_name());
     const std::vector<std::string> left = asked->remaining();
     if (!verbs.empty() && !left.empty() && !left.front().starts_with("-"))
-        line = "there is no verb \"" + left.front() + "\"; the nearest is \"" +
+        line = "unknown command \"" + left.front() + "\"; the closest match is \"" +
                host::nearest(left.front(), verbs) + "\"";
     return fail(Exit::usage, line + "; " + command + " --help lists the choices");
 }

@@ -70,7 +70,7 @@ Result<std::string> output_of(const fs::path& program, std::vector<std::string> 
     if (error != 0) {
         ::close(ends[0]);
         return refused("cannot be started (" + std::generic_category().message(error) +
-                           "); name a working etcd with --etcd PATH",
+                           "); specify a working etcd with --etcd PATH",
                        program);
     }
     std::string output = read_all(ends[0]);
@@ -102,19 +102,19 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
         path = in_path("etcd").value_or(own_directory() / "etcd");
         if (!fs::is_regular_file(path, error))
             return refused(
-                "there is no etcd in PATH; install the package etcd-server, or name one with "
-                "--etcd PATH",
+                "etcd was not found in PATH; install the etcd-server package, or specify a binary "
+                "with --etcd PATH",
                 "--etcd");
     } else {
         path = fs::absolute(named, error).lexically_normal();
     }
     if (!fs::exists(path, error))
-        return refused("there is no such file; name a working etcd with --etcd PATH", path);
+        return refused("no such file; specify a working etcd with --etcd PATH", path);
     if (fs::is_directory(path, error))
-        return refused("is a directory; name the program, such as " + (path / "etcd").string(),
+        return refused("is a directory; specify the binary, such as " + (path / "etcd").string(),
                        path);
     if (::access(path.c_str(), X_OK) != 0)
-        return refused("is not executable; name a working etcd with --etcd PATH", path);
+        return refused("is not executable; specify a working etcd with --etcd PATH", path);
     auto output = output_of(path, {"--version"});
     if (!output) return tl::unexpected(output.error());
     constexpr std::string_view heading = "etcd Version: ";
@@ -126,7 +126,8 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
                   at + heading.size(), output->find_first_of("\r\n", at) - at - heading.size()));
     if (version == Version{})
         return refused(
-            "is not an etcd: --version prints no version; name a working etcd with --etcd PATH",
+            "is not an etcd binary: --version prints no version; specify a working etcd with "
+            "--etcd PATH",
             path);
     if (const std::string refusal = version_refusal(version); !refusal.empty())
         return refused(refusal, path);
@@ -146,8 +147,9 @@ Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string
     for (std::string line; std::getline(lines, line);) {
         const ChildExit exit = process::classify({.status = 1}, {line});
         if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
-            return refused("etcd " + to_text(etcd.version) + " refuses them: " + exit.last_line +
-                               "; correct the setting, then run quorate up with it",
+            return refused("etcd " + to_text(etcd.version) +
+                               " rejects these arguments: " + exit.last_line +
+                               "; correct the setting, then run quorate up with the new value",
                            "etcd_arguments");
     }
     return {};

@@ -103,7 +103,7 @@ std::optional<PortHolder> holder_of_port(std::uint16_t port) {
         return PortHolder{process_with(users.listeners).value_or("a process of another user")};
     if (users.connections.empty()) return PortHolder{"another process"};
     const auto process = process_with(users.connections);
-    return PortHolder{"an outgoing connection of " + process.value_or("this machine"), true};
+    return PortHolder{"an outgoing connection from " + process.value_or("this machine"), true};
 }
 
 PortClaims::~PortClaims() {

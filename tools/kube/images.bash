@@ -13,7 +13,7 @@ deterministic_tar() {
 image() {
     local name=$1 dir=$2 entrypoint=$3 archive=$4 work architecture layer config
     [[ $name == *:* ]] || name+=:1
-    [[ $entrypoint == \[*\] ]] || die "image $name: the entry point is a JSON list such as '[\"/bin/agent\"]', not $entrypoint"
+    [[ $entrypoint == \[*\] ]] || die "image $name: the entry point must be a JSON list such as '[\"/bin/agent\"]', not $entrypoint"
     [[ -d $dir ]] || die "image $name: no directory $dir"
     architecture=$(dpkg --print-architecture)
     work=$(mktemp --directory)

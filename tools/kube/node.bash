@@ -10,7 +10,7 @@ nodes() {
 
 # Fails when there is no such node, and lists the nodes.
 check_node() {
-    [[ -n ${1-} && -d $home/$1 && $1 == node* ]] || die "no node ${1:-named}; there are: $(nodes | paste -sd' ')"
+    [[ -n ${1-} && -d $home/$1 && $1 == node* ]] || die "no node ${1:-named}; available: $(nodes | paste -sd' ')"
 }
 
 node_number() {
@@ -24,7 +24,7 @@ is_running() {
 in_node() {
     local pid node=$1
     shift
-    pid=$(pid_of "$node-init") || die "$node does not run"
+    pid=$(pid_of "$node-init") || die "$node is not running"
     nsenter --target "$pid" --mount --pid --net -- "$@"
 }
 
@@ -191,8 +191,8 @@ remove_netns() {
 # import_image ARCHIVE: imports it into all nodes in parallel.
 import_image() {
     local archive=$1 node pids=() pid failed=false
-    [[ -r $archive ]] || die "no archive $archive that can be read"
-    for node in $(nodes); do is_running "$node" || die "$node does not run: node-start it first"; done
+    [[ -r $archive ]] || die "cannot read the archive $archive"
+    for node in $(nodes); do is_running "$node" || die "$node is not running; run node-start first"; done
     for node in $(nodes); do
         in_node "$node" ctr --namespace k8s.io images import - <"$archive" >"$home/log/import-$node.log" 2>&1 &
         pids+=($!)
@@ -214,7 +214,7 @@ container_pid() {
     id=${id#containerd://}
     [[ -n $id ]] || die "pod $pod has no container yet"
     wanted=$(in_node "$node" ctr --namespace k8s.io tasks list | awk -v id="$id" '$1 == id && $3 == "RUNNING" { print $2 }')
-    [[ -n $wanted ]] || die "pod $pod runs no container on $node"
+    [[ -n $wanted ]] || die "pod $pod has no running container on $node"
     for pid in $(cat /dev/null $(find $(cgroups_named "$cluster-$node") -path "*/$id/cgroup.procs" 2>/dev/null) | sort --unique); do
         numbers=$(sed -n 's/^NSpid:\t//p' "/proc/$pid/status" 2>/dev/null) || continue
         if [[ $(cut -f2 <<<"$numbers") == "$wanted" ]]; then
@@ -222,7 +222,7 @@ container_pid() {
             return
         fi
     done
-    die "pod $pod has ended on $node just now"
+    die "pod $pod has just terminated on $node"
 }
 
 # in_pod_network POD NODE COMMAND...
@@ -261,13 +261,13 @@ policies_are_enforced() {
 enforce_policies() {
     local node=$1 pid program
     program=$("$root/tools/kube-versions" --path kube-router)/kube-router
-    pid=$(pid_of "$node-init") || die "$node does not run"
+    pid=$(pid_of "$node-init") || die "$node is not running"
     cp "$home/pki/admin.kubeconfig" "$home/$node/etc/"
     define_and_start "$node-policies" nsenter --target "$pid" --mount --pid --net -- \
         setpriv --pdeathsig KILL "$program" \
         --kubeconfig=/run/quorate/etc/admin.kubeconfig --hostname-override="$node" --run-firewall --run-router=false \
         --run-service-proxy=false --enable-cni=false --service-cluster-ip-range=10.96.0.0/16 --health-port=0
-    await 30 "$node enforced no policies" policies_are_enforced "$node"
+    await 30 "$node was not enforcing network policies" policies_are_enforced "$node"
 }
 
 ignore_policies() {

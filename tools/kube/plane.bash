@@ -205,9 +205,9 @@ heal_dns() {
 # Copies the host's etcd while it runs, as a backup of a real one would.
 save_host_etcd() {
     local file=$1
-    ! is_gone etcd || die "the host's etcd does not run: host-etcd-start first"
+    ! is_gone etcd || die "the host's etcd is not running; run host-etcd-start first"
     ETCDCTL_API=3 in_plane etcdctl --endpoints=http://127.0.0.1:2379 snapshot save "$file" >"$home/log/save.log" 2>&1 ||
-        die "the host's etcd was not copied to $file; why: $home/log/save.log"
+        die "the host's etcd was not copied to $file; see $home/log/save.log"
 }
 
 # The API server is restarted with its store, since its caches would have objects that no longer exist.
@@ -216,10 +216,10 @@ save_host_etcd() {
 # state that they have.
 restore_host_etcd() {
     local file=$1 part
-    [[ -r $file ]] || die "no file $file that can be read"
+    [[ -r $file ]] || die "cannot read $file"
     rm -rf "$home/etcd.restored"
     ETCDCTL_API=3 etcdctl snapshot restore "$file" --data-dir "$home/etcd.restored" >"$home/log/restore.log" 2>&1 ||
-        die "$file is no copy that host-etcd-save made; why: $home/log/restore.log"
+        die "$file is not a snapshot from host-etcd-save; see $home/log/restore.log"
     stop apiserver
     stop etcd
     rm -rf "$home/etcd"

@@ -49,7 +49,7 @@ define() {
 }
 
 start() {
-    is_gone "$1" || die "$1 runs already"
+    is_gone "$1" || die "$1 is already running"
     rm -f "$home/pids/$1"
     setsid "${clean_environment[@]}" bash -c "$become_daemon" "$1" "$home/pids/$1" "$(<"$home/commands/$1")" \
         >>"$home/log/$1.log" 2>&1 </dev/null &
@@ -65,7 +65,7 @@ define_and_start() {
 # signal NAME SIGNAL
 signal() {
     local pid
-    pid=$(pid_of "$1") || die "$1 does not run"
+    pid=$(pid_of "$1") || die "$1 is not running"
     kill -"$2" "$pid"
 }
 
@@ -73,5 +73,5 @@ signal() {
 stop() {
     local pid
     if pid=$(pid_of "$1"); then kill -KILL "$pid" 2>/dev/null || true; fi
-    await 10 "$1 did not end" is_gone "$1"
+    await 10 "$1 did not exit" is_gone "$1"
 }

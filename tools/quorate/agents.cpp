@@ -78,7 +78,7 @@ std::string command_of_backup(const local::Layout& layout) {
     const host::Choices& choices = (*setup)->choices;
     if (choices.backup_store.empty()) return "";
     return command_to_begin_again(layout, choices.backup_store) +
-           (choices.backup_encrypt_to.empty() ? "" : " --identity FILE-OF-THE-PRIVATE-KEY");
+           (choices.backup_encrypt_to.empty() ? "" : " --identity PRIVATE-KEY-FILE");
 }
 
 // A printed command must work as it stands, and only this program knows the directory.

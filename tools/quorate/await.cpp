@@ -60,9 +60,9 @@ Exit await(Target& target, const Awaited& awaited, Span timeout) {
         const auto status = target.status();
         if (status && has_come(awaited, *status)) return Exit::ok;
         if (home && !running_up(*home))
-            return fail(
-                Exit::unreachable,
-                home->root().string() + ": nothing runs here any more; start it with quorate up");
+            return fail(Exit::unreachable,
+                        home->root().string() +
+                            ": the cluster is no longer running; start it with quorate up");
         // An API server that fails for a moment does not end the wait.
         if (Clock::now() >= deadline)
             return status ? did_not_come(target, awaited, *status, timeout)

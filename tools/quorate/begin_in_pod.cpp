@@ -53,7 +53,7 @@ std::optional<ClusterRecord> await_record(Store& store) {
         auto record = store.record();
         if (record) return *record;
         const std::string line = text_of(record.error());
-        if (line != last_printed) warn(line + "; asking again");
+        if (line != last_printed) warn(line + "; retrying");
         last_printed = line;
         std::this_thread::sleep_for(look_again);  // no event says that the API server is back
     }
@@ -92,7 +92,7 @@ Result<void> begin_in_pod(const host::AgentConfig& agent, const std::shared_ptr<
     const auto name = volume.prepare(source, Revision{});
     if (!name) return tl::unexpected(name.error());
     if (auto put = volume.put_in_place("interrupted-restore"); !put) return put;
-    warn("no volume held data; begins with snapshot " + *name);
+    warn("no volume has data; starting from snapshot " + *name);
     return {};
 }
 

@@ -53,10 +53,10 @@ const char* name_of(pki::Stage stage) {
 }
 
 std::string for_clients_of(const fs::path& dir) {
-    return "clients that use copies now need:\n  " + (dir / "ca.crt").string() +
-           "   both authorities\n  " + (dir / "client.crt").string() +
+    return "clients with their own copies of the certificates now need:\n  " +
+           (dir / "ca.crt").string() + "   both CAs\n  " + (dir / "client.crt").string() +
            " and client.key, or a certificate of their own that " + (dir / "ca.key").string() +
-           " signs\nclients that read these files only when they start: restart them\n";
+           " has signed\nrestart clients that read these files only at startup\n";
 }
 
 std::string rotation_of(const local::Layout& layout, const char* flags) {
@@ -72,7 +72,7 @@ class OnOneMachine final : public AuthorityPlace {
         auto found = pki::read_authority(layout_.pki());
         if (!found) return tl::unexpected(found.error());
         if (!*found)
-            return refused("has no ca.crt and ca.key; quorate up makes them", layout_.pki());
+            return refused("has no ca.crt and ca.key; quorate up creates them", layout_.pki());
         return std::move(**found);
     }
     Result<void> write(const pki::Authority& next) override {
@@ -111,7 +111,7 @@ class OnOneMachine final : public AuthorityPlace {
         if (outcome.came == Came::serves) return Exit::ok;
         return fail(outcome.came == Came::parked ? Exit::refused : Exit::timed_out,
                     "replica " + std::to_string(member.value) + " was restarted: " + outcome.why +
-                        "; repeat this command when it serves");
+                        "; repeat this command once the replica is serving");
     }
     std::string for_clients() const override { return for_clients_of(layout_.pki()); }
     std::string go_on() const override { return rotation_of(layout_, "--authority --finish"); }
@@ -184,12 +184,14 @@ class InPods final : public AuthorityPlace {
             std::this_thread::sleep_for(kubectl_period);
         }
         return fail(Exit::timed_out, pod + " was deleted and is not back after " + to_text(wait_) +
-                                         "; repeat this command when it is");
+                                         "; repeat this command once the pod is ready");
     }
     std::string for_clients() const override {
         return "clients now need, from Secret " + name_ +
-               ":\n  ca.crt   both authorities\n  a certificate that ca.key signs; those of the "
-               "former authority stop working at the next step\n"
+               ":\n"
+               "  ca.crt   both CAs\n"
+               "  a certificate signed with ca.key; certificates from the old CA stop working at "
+               "the next step\n"
                "the Secrets of quorate.clients get both within a minute; then restart the pods "
                "that mount them\n";
     }
@@ -280,11 +282,12 @@ Exit list(const CertificatesArguments& arguments) {
         std::cout << "clients need " << (dir / "ca.crt").string()
                   << " and a certificate with its key, such as client.crt and client.key\n";
     else if (listing["authority"] == name_of(pki::Stage::next_is_trusted))
-        std::cout << "the authority is being replaced; continue with "
+        std::cout << "the CA is being replaced; continue with "
                   << rotation_of(layout, "--authority") << "\n";
     else
-        std::cout << "the authority is being replaced; " << for_clients_of(dir)
-                  << "when they have it: " << rotation_of(layout, "--authority --finish") << "\n";
+        std::cout << "the CA is being replaced; " << for_clients_of(dir)
+                  << "once all clients have the new files, run: "
+                  << rotation_of(layout, "--authority --finish") << "\n";
     std::cout << std::flush;
     return Exit::ok;
 }
@@ -320,7 +323,7 @@ Exit rotate(const CertificatesArguments& arguments) {
             return fail(Exit::failed, taken.error());
     const auto renewed = pki::renew(dir);
     if (!renewed) return fail(Exit::failed, renewed.error());
-    std::cout << "issued anew:";
+    std::cout << "reissued:";
     for (const std::string& file : *renewed)
         std::cout << " " << file;
     std::cout << "\nnew connections use them; nothing restarts. Clients that hold copies of "

@@ -53,7 +53,7 @@ bool holds_volumes(const local::Layout& layout) {
 
 Result<void> check_replicas(std::int64_t replicas) {
     if (replicas < 0 || replicas > limits::replicas_max)
-        return refused("a cluster has 0 to " + std::to_string(limits::replicas_max) +
+        return refused("a cluster can have 0 to " + std::to_string(limits::replicas_max) +
                            " replicas, not " + std::to_string(replicas),
                        "replicas");
     return {};
@@ -78,12 +78,13 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
         return refused("is not writable by this user; choose another with --dir", there);
     if (there != dir || fs::exists(layout.setup(), error) || former_addresses(layout)) return {};
     if (fs::exists(dir / "member", error))
-        return refused("is the data directory of an etcd; choose another with --dir", dir);
+        return refused("is an etcd data directory; choose another with --dir", dir);
     if (holds_volumes(layout)) {
         if (ports_are_named) return {};
         return refused(
-            "holds the volumes of a cluster, but neither they nor cluster/setup.json nor "
-            "client.env have its ports; specify the original values: quorate up --dir " +
+            "holds the volumes of a cluster, but the cluster's ports were not found in the "
+            "volumes, "
+            "cluster/setup.json or client.env; specify the original values: quorate up --dir " +
                 dir.string() + " --port-base N --replicas N",
             dir);
     }
@@ -96,10 +97,10 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
         if (path == layout.config() || path == layout.cluster() || path == layout.pki() ||
             path.extension() == ".log" || is_made_for_a_replica(layout, path))
             continue;
-        return refused("holds " + name +
-                           ", which is not quorate's; choose an empty or new directory with "
-                           "--dir",
-                       dir);
+        return refused(
+            "holds " + name +
+                ", which does not belong to Quorate; choose an empty or new directory with --dir",
+            dir);
     }
     return {};
 }
@@ -113,8 +114,8 @@ Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* cla
         if (!holder) continue;
         const char* step =
             holder->is_connection
-                ? "; try again a minute after it has closed. To prevent this, add the cluster's "
-                  "ports to the sysctl net.ipv4.ip_local_reserved_ports"
+                ? "; try again a minute after that connection closes. To prevent this, add the "
+                  "cluster's ports to the sysctl net.ipv4.ip_local_reserved_ports"
                 : "; stop it, or choose other ports with --port-base";
         return refused("port " + std::to_string(port) + " of replica " +
                            std::to_string(ordinal.value) + " is in use by " + holder->name + step,

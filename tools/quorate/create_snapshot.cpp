@@ -17,14 +17,15 @@ namespace {
 void warn_of_own_volume(const std::string& store) {
     if (store.starts_with(store::in_pod) && present(pod_data_dir) &&
         on_one_mount(store.substr(store::in_pod.size()), pod_data_dir))
-        warn(store + ": is on the volume of this replica, and would be lost with it");
+        warn(store +
+             ": is on this replica's volume, so the snapshots would be lost if the volume is lost");
 }
 
 }  // namespace
 
 void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments) {
     verb.add_option("--keep", arguments.keep,
-                    "afterwards deletes what these rules do not keep, as prune does");
+                    "retention rules to apply after the snapshot, as for prune");
     verb.add_option("--encrypt-to", arguments.public_keys,
                     "age or SSH public key to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
@@ -61,8 +62,8 @@ Exit create_snapshot(const NewSnapshotArguments& arguments, const std::filesyste
               << render_keys(taken.content.keys) << ", " << render_size(taken.size) << " from "
               << render_size(taken.db_size) << ", " << std::fixed << std::setprecision(1)
               << seconds_taken << " s, "
-              << (taken.proof ? "equals " + member->origin.member + " by its hash"
-                              : "not compared: " + member->origin.member + " gave no hash")
+              << (taken.proof ? "matches " + member->origin.member + " by hash"
+                              : "not compared: " + member->origin.member + " returned no hash")
               << std::endl;
     return Exit::ok;
 }

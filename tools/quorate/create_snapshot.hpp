@@ -20,7 +20,7 @@ struct NewSnapshotArguments {
 };
 
 inline constexpr const char* store_help =
-    "file:///path, s3://bucket/prefix, oci://registry/repository, or container:///path of a pod";
+    "file:///path, s3://bucket/prefix, oci://registry/repository, or container:///path in a pod";
 
 void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments);
 

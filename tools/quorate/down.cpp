@@ -44,11 +44,11 @@ Exit down(const std::string& dir) {
                                           "another user?");
         if (!gone_in_time(layout, *pid, patience_of(layout)))
             return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
-                                             ") has not ended; see " + layout.up_log().string());
+                                             ") has not exited; see " + layout.up_log().string());
     }
     // Also stops agents that still run because their `up` was killed.
     if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
-    std::cout << (pid ? "stopped" : "nothing ran") << "; all data is kept in "
+    std::cout << (pid ? "stopped" : "nothing was running") << "; all data is kept in "
               << layout.root().string() << std::endl;
     return Exit::ok;
 }

@@ -27,7 +27,7 @@ Result<std::optional<revisions::Schedule>> drills_of(const std::string& text) {
     if (!drills) return refused(text_of(drills.error()), "--drill");
     // A process has one time zone.
     if (drills->zone != revisions::Schedule().zone)
-        return refused("leave CRON_TZ out: the time zone is that of the schedule of snapshots",
+        return refused("remove CRON_TZ: drills use the time zone of the snapshot schedule",
                        "--drill");
     return *drills;
 }
@@ -98,11 +98,11 @@ bool Drill::end(store::ObjectStore& store, const ChildExit how) {
     }
     next_ = std::min(*next_, now + pause_after_failed_drill);
     constexpr std::string_view own_name = "quorate: ";
-    const std::string cause = how.signal != 0 ? "it was killed; a second etcd needs more memory"
-                              : how.last_line.starts_with(own_name)
-                                  ? how.last_line.substr(own_name.size())
-                                  : how.last_line;
-    trouble_ = "the drill did not restore " + snapshot_ + ": " + cause +
+    const std::string cause =
+        how.signal != 0 ? "the process was killed; running a second etcd needs more memory"
+        : how.last_line.starts_with(own_name) ? how.last_line.substr(own_name.size())
+                                              : how.last_line;
+    trouble_ = "the drill failed to restore " + snapshot_ + ": " + cause +
                "; to try it by hand: quorate snapshot verify " + as_word(place_) + " " + snapshot_;
     warn(trouble_);
     return how.status != static_cast<int>(Exit::snapshot);

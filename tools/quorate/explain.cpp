@@ -79,8 +79,9 @@ Exit explain(const ExplainArguments& arguments) {
     const auto target = Target::find(arguments, Target::Needs::files);
     if (!target) return target.error();
     if (arguments.event && target->replicas().size() != 1)
-        return fail(Exit::usage,
-                    "--event: every replica numbers its own events; name one with --replica");
+        return fail(
+            Exit::usage,
+            "--event: every replica numbers its own events; select a replica with --replica");
     const auto replies = target->ask(
         {"quorate", "explain", "--output", "json", arguments.event ? "--event" : "--last",
          std::to_string(arguments.event.value_or(arguments.last))},
@@ -98,7 +99,7 @@ Exit explain(const ExplainArguments& arguments) {
     for (const auto& [replica, said] : replies)
         if (!said)
             warn("the journal of " + replica.name +
-                 " was not read: " + target->reworded(said.error().what));
+                 " could not be read: " + target->reworded(said.error().what));
     return any_answered(replies) || replies.empty() ? Exit::ok : Exit::unreachable;
 }
 

@@ -60,7 +60,7 @@ void stop(int) {
 }
 void give_up(int) {
     constexpr std::string_view line =
-        "quorate: the store does not answer; the last changes are not in it\n";
+        "quorate: the backup store does not answer; the latest changes were not saved to it\n";
     static_cast<void>(::write(STDERR_FILENO, line.data(), line.size()) != 0);
     ::_exit(static_cast<int>(Exit::failed));
 }
@@ -340,7 +340,7 @@ class Follower {
         if (auto sent = deliver(); !sent) return sent;
         const auto whole = while_reading([&] { return tail_->is_whole(*store_, delivered); });
         if (!whole) return tl::unexpected(whole.error());
-        if (!*whole) return begin_again("the store has lost a part of the backup");
+        if (!*whole) return begin_again("part of the backup is missing from the store");
         const Instant began = clock::since_boot();
         const auto equal = tail_->prove(*member_->client);
         const Instant ended = clock::since_boot();
@@ -376,8 +376,8 @@ class Follower {
             warn(text_of(tail.error()));
             return false;
         }
-        std::cout << newest->snapshot.name << ": continues from revision " << newest->revision.value
-                  << "; every change after it follows" << std::endl;
+        std::cout << newest->snapshot.name << ": continuing from revision "
+                  << newest->revision.value << "; backing up all later changes" << std::endl;
         follow(std::move(*tail));
         return true;
     }
@@ -431,7 +431,7 @@ class Follower {
             if (auto sent = deliver(); !sent) warn(text_of(sent.error()));
         const revisions::Manifest& snapshot = taken->manifest;
         std::cout << snapshot.name << ": revision " << snapshot.content.revision.value
-                  << "; every change after it follows" << std::endl;
+                  << "; backing up all later changes" << std::endl;
         metrics_.stored(snapshot.size);
         next_proof_ = clock::since_boot() + pace_.proofs;
         follow({std::move(*taken), arguments_.public_keys});
@@ -445,7 +445,7 @@ class Follower {
         auto answer = member_->client->changes(tail_->reached(), one_read);
         if (auto* changes = std::get_if<std::vector<etcd::Change>>(&answer)) {
             if (tail_->take(*member_->client, std::move(*changes))) return {};
-            return begin_again("the cluster went back to an older state");
+            return begin_again("the cluster was rolled back to an older state");
         }
         const auto* refused = std::get_if<Refused>(&answer);
         if (refused != nullptr && refused->refusal == Refusal::compacted)
@@ -453,12 +453,12 @@ class Follower {
                 "the cluster was restored, or etcd compacted changes that were not read yet");
         const std::string name = member_->origin.member;
         member_.reset();
-        return unavailable("gives no changes", name);
+        return unavailable("did not return the latest changes", name);
     }
 
     Result<void> begin_again(const std::string& why) {
         // After resume(), begin() decides with what is in the store.
-        if (!is_first_) warn(why + "; begins with a new snapshot");
+        if (!is_first_) warn(why + "; starting over with a new snapshot");
         if (auto written = write(); !written) warn(text_of(written.error()));
         tail_.reset();
         return {};
@@ -481,7 +481,7 @@ class Follower {
     // Each trouble once, and its end.
     void report(const std::string& trouble) {
         if (trouble != trouble_)
-            warn(trouble.empty() ? "the backup continues" : trouble + "; trying again");
+            warn(trouble.empty() ? "the backup has resumed" : trouble + "; trying again");
         trouble_ = trouble;
         write_report();
         if (trouble.empty()) return;
@@ -547,7 +547,8 @@ Exit follow(const FollowArguments& arguments) {
     write_report(arguments.report, nlohmann::json::object());  // of an earlier run
     const local::Layout layout = home_at(arguments.dir);
     if (arguments.endpoint.empty()) {
-        if (auto machine = must_not_be_in_a_pod(layout, "name its service with --endpoint");
+        if (auto machine =
+                must_not_be_in_a_pod(layout, "specify the cluster's Service with --endpoint");
             !machine)
             return fail(Exit::usage, machine.error());
         if (auto runs = must_run(layout); !runs) return not_running(runs.error());
@@ -582,23 +583,26 @@ void add_follow(const Verb& snapshot) {
         "follow", "runs a continuous backup that saves every change within seconds");
     verb.add_option("store", arguments->store, store_help).required();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of any etcd to use instead, such as https://db:2379");
-    verb.add_option("--keys", arguments->keys,
-                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
+    verb.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
         .needs("--endpoint");
     verb.add_option("--schedule", arguments->schedule,
-                    "when to take a new snapshot: 6h after the last one, @daily, or \"0 3 * * *\" "
-                    "as in cron")
+                    "when to take a new snapshot: an interval (6h) or a cron schedule "
+                    "(@daily, \"0 3 * * *\")")
         .show_default();
     verb.add_option("--prove-every", arguments->prove_every,
                     "how often to compare the backup's hash with the member's")
         .show_default();
     verb.add_option("--metrics", arguments->metrics,
                     "serves /metrics for Prometheus at this address, such as 127.0.0.1:2390");
-    verb.add_option("--report", arguments->report, "writes its state to this file, as JSON");
+    verb.add_option("--report", arguments->report,
+                    "writes the backup status to this file, as JSON");
     verb.add_option("--keep", arguments->keep,
-                    "after each snapshot deletes what these rules do not keep, as prune does");
+                    "retention rules to apply after each snapshot, as for prune");
     verb.add_option("--spool", arguments->spool,
                     "directory that buffers changes until they reach the store; survives restarts");
     verb.add_option("--encrypt-to", arguments->public_keys,
@@ -606,7 +610,7 @@ void add_follow(const Verb& snapshot) {
         .one_value_each_time();
     verb.add_option("--drill", arguments->drill,
                     "when to test-restore the newest snapshot, in the format of --schedule; needs "
-                    "room for the database twice")
+                    "free space of twice the database size")
         .excludes({"--encrypt-to"});
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: etcd from PATH")
         .needs("--drill");

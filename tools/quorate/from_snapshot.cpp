@@ -68,7 +68,7 @@ Result<revisions::Point> find_point(store::ObjectStore& store, revisions::Listed
     if (!std::all_of(all.begin(), all.end(), is_foreign)) std::erase_if(all, is_foreign);
     if (all.empty())
         return refused(
-            source.name.empty() ? "holds no snapshot" : "holds no snapshot " + source.name,
+            source.name.empty() ? "contains no snapshots" : "has no snapshot named " + source.name,
             source.place);
     // A name without a moment means this snapshot, not what came after it.
     if (!source.name.empty() && source.moment == revisions::Moment{})
@@ -93,7 +93,7 @@ Result<revisions::Point> fetch_best(store::ObjectStore& store, revisions::Listed
         if (why.kind != FailureKind::refused || lacks_key || !source.name.empty() ||
             !leave_out(listed, why.where))
             return tl::unexpected(why);
-        warn(text_of(why) + "; continues without it");
+        warn(text_of(why) + "; skipping it");
     }
 }
 
@@ -111,7 +111,7 @@ bool has_deltas(const revisions::Listed& listed) {
 Result<Fetched> fetch_deltas(store::ObjectStore& store, const Source& source, const fs::path& to) {
     if (!source.name.empty() || source.moment != revisions::Moment{})
         return refused(
-            "is a backup of etcd-backup-restore, of which only the newest state can be restored",
+            "was written by etcd-backup-restore, so only its newest state can be restored",
             source.place);
     const auto done = revisions::fetch_with_deltas(store, to);
     if (!done) return refused(text_of(done.error()), source.place);
@@ -159,7 +159,7 @@ Result<revisions::Moment> moment_of(const MomentArguments& arguments) {
     revisions::Moment moment;
     if (arguments.revision) {
         if (*arguments.revision <= 0)
-            return refused("is no revision", std::to_string(*arguments.revision));
+            return refused("is not a valid revision", std::to_string(*arguments.revision));
         moment.revision = Revision{*arguments.revision};
     }
     if (arguments.deleted_key) {
@@ -168,7 +168,7 @@ Result<revisions::Moment> moment_of(const MomentArguments& arguments) {
     }
     if (!arguments.time) return moment;
     const auto time = parse_utc(*arguments.time);
-    if (!time) return refused("is not a time in UTC such as 2026-12-22T14:03:00Z", *arguments.time);
+    if (!time) return refused("is not a UTC time such as 2026-12-22T14:03:00Z", *arguments.time);
     if (*time > clock::wall()) return refused("is in the future", *arguments.time);
     moment.time = *time;
     return moment;
@@ -182,7 +182,8 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
         if (!sha256) return tl::unexpected(sha256.error());
         if (!source.sha256.empty() && *sha256 != source.sha256)
             return refused(
-                "holds another snapshot than when the restore was planned; plan it again", *file);
+                "the snapshot has changed since the restore was planned; plan the restore again",
+                *file);
         return Fetched{source.place, {}, {}, *sha256};
     }
     auto store = store_with_spool(source);
@@ -199,11 +200,13 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
     if (source.name.empty() && cluster != source.cluster &&
         std::any_of(all.begin(), all.end(),
                     [&](const revisions::Manifest& one) { return one.origin.lineage != cluster; }))
-        warn(source.place + ": has snapshots of several clusters; using that of " + cluster.value);
+        warn(source.place + ": has snapshots of several clusters; using the one from " +
+             cluster.value);
     // A copy of a store may lack what was written last.
     for (const std::string& object : listed->unfinished)
         if (!all.empty() && object > all.back().name)
-            warn(object + ": has no manifest; it is still being written, or was not copied whole");
+            warn(object +
+                 ": has no manifest; it is still being written, or was only partly copied");
     const revisions::Manifest& snapshot = point->snapshot;
     if (!point->note.empty()) warn(source.place + ": " + point->note);
     const std::string later =
@@ -226,7 +229,7 @@ Result<Bytes> check_source(const Source& source) {
     if (const auto file = file_of(source)) return check_file(*file, source.private_key);
     std::error_code error;
     if (source.place.find("://") == std::string::npos && !fs::exists(source.place, error))
-        return refused("there is no such file or directory", source.place);
+        return refused("no such file or directory", source.place);
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
     const auto listed = revisions::list_snapshots(**store);
@@ -273,7 +276,8 @@ Result<void> check_volumes_are_empty(const local::Layout& layout) {
         const auto report = disk::examine({root});
         if (!report) return tl::unexpected(report.error());
         if (report->shape != DiskShape::empty)
-            return refused("holds data; use another --dir, or move that data away first", root);
+            return refused("already contains data; use another --dir, or move that data away first",
+                           root);
     }
     return {};
 }

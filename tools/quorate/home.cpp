@@ -82,7 +82,7 @@ Result<void> must_own(const local::Layout& layout) {
     if (owner && *owner != owner_of_new_files(layout.cluster()))
         return refused("belongs to another user; run this command with sudo -u '#" +
                            std::to_string(*owner) +
-                           "', or stop the cluster and take it over: " + take_over,
+                           "', or stop the cluster and take ownership: " + take_over,
                        layout.root());
     // Not the volumes: their agents report them, and one volume must not keep the cluster down.
     std::vector<std::filesystem::path> shared{layout.root(), layout.pki()};
@@ -104,7 +104,7 @@ Result<void> must_be_home(const local::Layout& layout) {
         if (auto owned = must_own(layout); !owned) return owned;
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
         return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
-                           ", or name another directory with --dir",
+                           ", or specify another directory with --dir",
                        layout.root());
     return {};
 }
@@ -113,7 +113,7 @@ Result<pid_t> must_run(const local::Layout& layout) {
     if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
     const auto pid = running_up(layout);
     if (!pid)
-        return unavailable("nothing runs here; start it with quorate up" + in_dir(layout),
+        return unavailable("the cluster is not running; start it with quorate up" + in_dir(layout),
                            layout.root());
     return *pid;
 }

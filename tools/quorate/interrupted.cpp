@@ -19,7 +19,7 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
     Interrupted restore{"the restore of " + plan.name, "",
                         "quorate restore apply --token " + plan.token + dir, ""};
     if (is_half_begun(layout)) {
-        restore.reached = "while it replaced the data of replica 0";
+        restore.reached = "while replacing the data of replica 0";
         return restore;
     }
     const auto desired = local::read_desired(layout.desired());
@@ -27,11 +27,11 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
     const auto record = local::read_record(layout.record());
     if (record && *record && (*record)->epoch > plan.epoch) {
         if (!is_paused) return std::nullopt;
-        restore.reached = "when its data was in place, before the replicas were started";
+        restore.reached = "after the data was restored but before the replicas were started";
         restore.go_on = "quorate scale " + std::to_string(plan.replicas) + dir;
         return restore;
     }
-    restore.reached = is_paused ? "while the cluster was paused; the current data is in place"
+    restore.reached = is_paused ? "while the cluster was paused; the data has not been replaced"
                                 : "before it changed anything; the cluster still has its data";
     restore.go_back = "quorate restore abort" + dir;
     return restore;
@@ -41,12 +41,12 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
 
 Interrupted interrupted_migration(const MigrationState& state, const std::string& dir) {
     if (state.phase == MigrationPhase::reverting)
-        return {"the return to " + state.source.place, "which may still refuse writes",
+        return {"the switch back to " + state.source.place, "which may still refuse writes",
                 "quorate migrate abort" + dir, ""};
     return {"the migration from " + state.source.place,
-            is_switching(state) ? "at its end; the old store may refuse writes now"
+            is_switching(state) ? "during the final switch; the old store may already refuse writes"
                                 : "while it was " + std::string(name_of_enumerator(state.phase)) +
-                                      "; the old store serves",
+                                      "; the old store is still serving",
             "quorate migrate apply --token " + state.token + dir +
                 (state.then.empty() ? "" : " --then " + as_word(state.then)),
             "quorate migrate abort" + dir};

@@ -66,7 +66,7 @@ Exit verify(const JournalArguments& arguments) {
     if (!source) return fail(Exit::journal, source.error());
     if (auto read = for_each_record(**source, (*source)->first(), [](const auto&) {}); !read)
         return fail(Exit::journal, read.error());
-    std::cout << extent_of(**source) << ", all whole" << std::endl;
+    std::cout << extent_of(**source) << ", all intact" << std::endl;
     return Exit::ok;
 }
 
@@ -110,7 +110,8 @@ Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl
     if (auto kept = sync(part.path()); !kept) return tl::unexpected(kept.error());
     const auto whole = journal::open_exported(part.path());
     if (!whole)
-        return refused("arrived incomplete: " + whole.error().what + "; try again", pod.name);
+        return refused("the download is incomplete: " + whole.error().what + "; try again",
+                       pod.name);
     if (auto moved = move_durably(part.path(), file); !moved) return tl::unexpected(moved.error());
     return "records " + journal::number((*whole)->first()) + " to " +
            journal::number((*whole)->last());
@@ -128,8 +129,8 @@ void add_journal(const Verb& program, Reach reach) {
         return part;
     };
     add("list", "prints one line per record", list)
-        .add_option("--from", arguments->from, "first event");
-    add("verify", "checksums, order, chain", verify);
+        .add_option("--from", arguments->from, "first event to show");
+    add("verify", "verifies the checksums, order and chaining of the records", verify);
     if (reach == Reach::by_kubectl) {
         const Verb fetching = verb.add_verb(
             "export", "saves NAME-K.journal of each replica, for quorate replay on any machine");
@@ -141,7 +142,7 @@ void add_journal(const Verb& program, Reach reach) {
         return fetching.runs([arguments] { return fetch_journals(*arguments); });
     }
     const Verb exporting = add("export", "exports the journal to a single file", export_to);
-    exporting.add_option("file", arguments->file, "output file; - is stdout").show_default();
+    exporting.add_option("file", arguments->file, "output file, or - for stdout").show_default();
     exporting.add_option("--from", arguments->from, "first event that must be replayable");
 }
 

@@ -19,7 +19,8 @@ Result<std::string> end_of_log(const std::filesystem::path& path, std::uint32_t 
     std::error_code error;
     if (!std::filesystem::exists(path, error))
         return refused(
-            "there is no log: no etcd was started on this volume yet; quorate explain says why",
+            "there is no log: etcd has not been started on this volume yet; quorate explain shows "
+            "why",
             path);
     const auto lines = process::last_lines(path, count);
     if (!lines) return tl::unexpected(lines.error());
@@ -33,7 +34,7 @@ Exit log(const LogArguments& arguments) {
     const auto target = Target::find(arguments, Target::Needs::files);
     if (!target) return target.error();
     if (target->replicas().size() != 1)
-        return fail(Exit::usage, "--replica: is missing; each replica has a log of its own");
+        return fail(Exit::usage, "--replica: is required; each replica has its own log");
     const auto replies =
         target->ask({"quorate", "log", "--last", std::to_string(arguments.last)},
                     [&](const local::Layout& layout, Ordinal replica) {
@@ -56,7 +57,8 @@ void add_log(const Verb& program, Reach reach) {
     verb.add_option("--last", arguments->last, "number of lines to show")
         .in_range(1U, log_lines_max)
         .show_default();
-    arguments->add_replica(verb, "replica number; optional if there is only one, and in a pod");
+    arguments->add_replica(verb,
+                           "replica number; optional in a pod, or if there is only one replica");
     arguments->add_cluster(verb, reach);
     verb.runs([arguments] { return log(*arguments); });
 }

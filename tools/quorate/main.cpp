@@ -44,7 +44,8 @@ int main(int argc, char** argv) {
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
     const bool plugin = kubectl::is_plugin(argv[0]);
-    return run_program(plugin ? "kubectl quorate" : "quorate",
-                       "Keeps etcd quorate: forms, grows, shrinks, heals, and can say why.",
-                       plugin ? kubectl::add_verbs : add_verbs, argc, argv);
+    return run_program(
+        plugin ? "kubectl quorate" : "quorate",
+        "Keeps etcd quorate: forms, scales and heals a cluster, and explains each decision.",
+        plugin ? kubectl::add_verbs : add_verbs, argc, argv);
 }

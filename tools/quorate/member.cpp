@@ -28,7 +28,7 @@ Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::
     for (const nlohmann::json& member : status["members"])
         if (member["ready"] == true && (found == nullptr || (leads && member["leader"] == true)))
             found = &member;
-    if (found == nullptr) return refused("no member serves; see quorate status", layout.root());
+    if (found == nullptr) return refused("no member is serving; see quorate status", layout.root());
     const std::string url = text_in(*found, "client_url");
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://"))
@@ -102,7 +102,8 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
     if (!present(own / "member")) return refused("holds no etcd data", data);
     const auto busy = disk::db_in_use(own);
     if (!busy) return tl::unexpected(busy.error());
-    if (*busy) return refused("is used by a running etcd; name its --endpoint instead", data);
+    if (*busy)
+        return refused("is in use by a running etcd; connect to it with --endpoint instead", data);
     const auto program = find_etcd(etcd);
     if (!program) return tl::unexpected(program.error());
     if (auto made = make_directory(scratch / "data"); !made) return tl::unexpected(made.error());

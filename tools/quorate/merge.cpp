@@ -111,7 +111,8 @@ std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
         if (causes.empty()) continue;
         const Ordinal self{answer["self"]["ordinal"].get<std::uint32_t>()};
         std::erase_if(findings, [&](const Finding& one) {
-            return one.replica == self && one.topic == Topic::replica;
+            return one.replica == self &&
+                   (one.topic == Topic::replica || one.topic == Topic::member);
         });
         for (const Json& cause : causes) {
             const auto at = std::find_if(findings.begin(), findings.end(), [](const Finding& one) {
@@ -142,9 +143,8 @@ void reconsider_rebuild(Json& parked, const std::vector<Finding>& findings) {
                            {"command", one.command}});
 }
 
-bool any_ready(const Json& members) {
-    return std::any_of(members.begin(), members.end(),
-                       [](const Json& member) { return member["ready"] == true; });
+bool any_serves(const Json& members) {
+    return std::any_of(members.begin(), members.end(), serves_clients);
 }
 
 bool any_says(const std::vector<Json>& answers, const char* phase) {
@@ -178,10 +178,10 @@ bool is_steady(const Known& known, std::uint32_t desired, const Json& view, cons
 std::string phase_of(const Known& known, std::uint32_t desired, const Json& view,
                      const Json& members, const Json& parked, const std::vector<Json>& answers) {
     if (!parked.is_null())
-        return !parked["replica"].is_null() && any_ready(members) ? "degraded" : "parked";
+        return !parked["replica"].is_null() && any_serves(members) ? "degraded" : "parked";
     if (desired == 0) return "paused";
     if (any_says(answers, "rebuilding")) return "rebuilding";
-    if (view["quorum_lost"] == true && !any_ready(members)) return "quorum-lost";
+    if (view["quorum_lost"] == true && !any_serves(members)) return "quorum-lost";
     if (view["stage"] != "formed") return "forming";
     for (const char* work : {"repairing", "growing", "shrinking"})
         if (any_says(answers, work)) return work;
@@ -236,6 +236,10 @@ Json backup_of(const std::vector<Json>& answers) {
 
 }  // namespace
 
+bool serves_clients(const Json& member) {
+    return member["ready"] == true || member.value("denies_agent", false);
+}
+
 std::optional<Ordinal> authority_in(const std::vector<Json>& answers) {
     const auto speaks = [&](Ordinal replica) {
         return std::any_of(answers.begin(), answers.end(), [&](const Json& answer) {
@@ -261,11 +265,12 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     const Json* view = best_view(answers);
     if (view == nullptr) return status_of_files(known);
     const Json members = members_of(*view, answers);
-    Json parked = first_parked(answers, any_ready(members));
+    Json parked = first_parked(answers, any_serves(members));
     // The file decides: an agent may not have read its last change yet.
     const Json desired = known.desired ? Json(*known.desired) : (*view)["desired"];
     const std::uint32_t number = desired.is_null() ? 0 : desired.get<std::uint32_t>();
-    const std::vector<Finding> findings = findings_from(known, number, answers, any_ready(members));
+    const std::vector<Finding> findings =
+        findings_from(known, number, answers, any_serves(members));
     reconsider_rebuild(parked, findings);
     const bool lost = std::any_of(answers.begin(), answers.end(), [](const Json& answer) {
         return answer["view"]["quorum_lost"] == true;
@@ -281,7 +286,7 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
             {"other_members", view->value("other_members", Json::array())},
             {"parked", parked},
             {"problems", problems_json(findings)},
-            {"quorum_lost", lost && !any_ready(members)},
+            {"quorum_lost", lost && !any_serves(members)},
             {"backup", backup_of(answers)},
             {"last_decision", last_decision(answers)}};
 }

@@ -28,4 +28,8 @@ std::optional<Ordinal> authority_in(const std::vector<nlohmann::json>& answers);
 // `answers`: the Status of every agent that answered (adapters/host/status.hpp).
 nlohmann::json merge(const Known& known, const std::vector<nlohmann::json>& answers);
 
+// For one of a status's members. Without TLS, the authentication of etcd 3.6 denies the agent even
+// the member's status: then it is not ready, but serves clients that log in.
+bool serves_clients(const nlohmann::json& member);
+
 }  // namespace quorate::cli

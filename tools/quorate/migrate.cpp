@@ -62,13 +62,13 @@ Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span
 Exit apply_when_done(const local::Layout& layout, const MigrationState& state,
                      const std::string& then) {
     erase_unused_revision_key(layout);
-    if (then.empty()) return fail(Exit::refused, "this migration is done");
+    if (then.empty()) return fail(Exit::refused, "this migration is already complete");
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     const auto source = open_source(state.source, scratch.path());  // it may be gone by now
     if (source && !(*source)->is_closed().value_or(true))
         return fail(Exit::refused, (*source)->name() +
-                                       ": takes writes again, so this cluster may be out of date; "
-                                       "migrate into an empty cluster");
+                                       ": accepts writes again, so this cluster may be out of "
+                                       "date; migrate into an empty cluster");
     return run_then(then);
 }
 
@@ -78,10 +78,11 @@ tl::expected<MigrationState, Exit> planned(const local::Layout& layout, const st
     if (!state) return tl::unexpected(fail(Exit::usage, state.error()));
     if (!*state)
         return tl::unexpected(
-            fail(Exit::usage, layout.root().string() + ": has no plan; run quorate migrate plan"));
+            fail(Exit::usage,
+                 layout.root().string() + ": has no migration plan; run quorate migrate plan"));
     if ((*state)->token != token)
         return tl::unexpected(fail(
-            Exit::refused, "this is not the token of the last plan; run quorate migrate plan"));
+            Exit::refused, "the token does not match the latest plan; run quorate migrate plan"));
     return **state;
 }
 
@@ -119,7 +120,7 @@ Exit status(const MigrateArguments& arguments) {
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
         std::cout << "no migration was planned in " << layout.root().string()
-                  << "; name another cluster with --dir" << std::endl;
+                  << "; select another cluster with --dir" << std::endl;
         return Exit::ok;
     }
     const MigrationState& now = **state;
@@ -143,7 +144,7 @@ Exit explain_migration(const MigrateArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     const auto state = read_migration(layout);
     if (!state) return fail(Exit::failed, state.error());
-    if (!*state) return fail(Exit::usage, layout.root().string() + ": has no migration");
+    if (!*state) return fail(Exit::usage, layout.root().string() + ": no migration found");
     bool replays = true;
     for (const auto& [began_in, aborts, records, times] : (*state)->commands) {
         std::cout << (aborts ? "abort" : "apply") << ", from phase " << name_of_enumerator(began_in)
@@ -160,7 +161,8 @@ Exit explain_migration(const MigrateArguments& arguments) {
     }
     std::cout.flush();
     return replays ? Exit::ok
-                   : fail(Exit::journal, "this release decides differently than the journal shows");
+                   : fail(Exit::journal,
+                          "this release makes different decisions from those in the journal");
 }
 
 // Ends the `apply` that runs.
@@ -174,7 +176,7 @@ Result<void> end_running(const local::Layout& layout) {
         if (holder > 0) ::kill(holder, SIGTERM);
         std::this_thread::sleep_for(std::chrono::milliseconds(100));  // it is not our child
     }
-    return unavailable("is held by a command that does not end", lock);
+    return unavailable("is locked by another command that did not exit after SIGTERM", lock);
 }
 
 // An old store whose new cluster is gone.
@@ -184,7 +186,7 @@ Exit reopen(const MigrationSource& place) {
     auto source = open_source(place, scratch.path());
     if (!source) return fail(Exit::usage, source.error());
     if (auto reopened = (*source)->reopen(); !reopened) return fail(Exit::failed, reopened.error());
-    std::cout << (*source)->name() << " takes writes as before" << std::endl;
+    std::cout << (*source)->name() << " accepts writes as before" << std::endl;
     return Exit::ok;
 }
 
@@ -201,14 +203,13 @@ Exit abort(const MigrateArguments& arguments) {
         return fail(Exit::refused, "another migration or restore of this cluster is running");
     auto found = read_migration(layout);
     if (!found) return fail(Exit::failed, found.error());
-    if (!*found) return fail(Exit::usage, layout.root().string() + ": has no migration");
+    if (!*found) return fail(Exit::usage, layout.root().string() + ": no migration found");
     MigrationState& state = **found;
     if (state.phase == MigrationPhase::done && arguments.token != state.token)
-        return fail(
-            Exit::refused,
-            "this migration is done, and clients may have written to the new cluster since. "
-            "To use the old store again without these writes, add --token " +
-                state.token);
+        return fail(Exit::refused,
+                    "this migration is already complete, and clients may have written to the new "
+                    "cluster since. To use the old store again without these writes, add --token " +
+                        state.token);
     return drive(layout, state, true, *timeout);
 }
 
@@ -217,7 +218,8 @@ Exit abort(const MigrateArguments& arguments) {
 void add_migrate(const Verb& program) {
     auto arguments = std::make_shared<MigrateArguments>();
     const Verb verb = program.add_verb(
-        "migrate", "takes over the content of another store, which serves until the end");
+        "migrate",
+        "migrates the data of another store, which keeps serving until the final switch");
     const auto add = [&](const char* name, const char* help) {
         const Verb one = verb.add_verb(name, help);
         one.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
@@ -226,7 +228,7 @@ void add_migrate(const Verb& program) {
     add_migrate_plan(verb);
 
     const Verb applied = add("apply", "carries out the plan");
-    applied.add_option("--token", arguments->token, "the token that plan printed").required();
+    applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.add_option("--then", arguments->then,
                        "command that starts the control plane with the new etcd, run at the end");
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
@@ -237,12 +239,11 @@ void add_migrate(const Verb& program) {
     add_output(shown, arguments->output);
     shown.runs([arguments] { return status(*arguments); });
 
-    add("explain", "prints each decision of the last commands, with its rule").runs([arguments] {
-        return explain_migration(*arguments);
-    });
+    add("explain", "prints each decision of the latest migrate commands, with its rule")
+        .runs([arguments] { return explain_migration(*arguments); });
 
     const Verb aborted =
-        add("abort", "cancels the migration; the old store takes writes as before");
+        add("abort", "cancels the migration; the old store accepts writes as before");
     aborted.add_option("--token", arguments->token,
                        "the token of the plan; needed after the switch");
     add_source(aborted, arguments->source);

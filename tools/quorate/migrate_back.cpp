@@ -32,7 +32,7 @@ Result<Revision> back_to_kine(const std::filesystem::path& copy, const std::stri
     if (!written) return tl::unexpected(written.error());
     print_written(to, written->keys, written->revision, "kine with SQLite");
     for (const std::string& key : written->renumbered)
-        warn(key + " has a new revision, because it shared one with another key");
+        warn(key + " has a new revision, because another key had the same revision");
     return written->revision;
 }
 
@@ -55,7 +55,7 @@ Exit back(const BackArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (present(arguments.to))
-        return fail(Exit::refused, arguments.to + ": exists already; name a new file");
+        return fail(Exit::refused, arguments.to + ": already exists; specify a new file");
     const auto member = leading_member(layout, cluster_status(layout));
     if (!member) return fail(Exit::unreachable, member.error());
     const Scratch copy(scratch_path(layout.root(), "copy"));
@@ -68,8 +68,8 @@ Exit back(const BackArguments& arguments) {
                     written.error());
     if (member->client->status(ask_deadline).revision > *written)
         warn(
-            "clients have written to the cluster since; to keep that as well, stop them and write "
-            "another file");
+            "clients have written to the cluster since the export began; to include those writes, "
+            "stop the clients and export again");
     return Exit::ok;
 }
 
@@ -77,9 +77,10 @@ Exit back(const BackArguments& arguments) {
 
 void add_migrate_back(const Verb& migrate) {
     auto arguments = std::make_shared<BackArguments>();
-    const Verb verb = migrate.add_verb("back", "writes the content to a new file for kine or etcd");
+    const Verb verb =
+        migrate.add_verb("back", "exports the cluster's data to a new file for kine or etcd");
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option("--to", arguments->to, "the file, which must not exist yet").required();
+    verb.add_option("--to", arguments->to, "output file, which must not exist yet").required();
     verb.add_option("--format", arguments->format,
                     "sqlite: a state.db for kine; snapshot: for any etcd")
         .one_of({"sqlite", "snapshot"})

@@ -50,8 +50,8 @@ class PodMigration {
         if (files.empty() && !deployed) {
             if (!*step) return {};
             return refused(
-                "is there because a migration was interrupted, and now the old store is missing; "
-                "bring it back, or delete this file to go on without it",
+                "was left by an interrupted migration, and the old store is now missing; bring the "
+                "old store back, or delete this file to continue without its data",
                 note_);
         }
         if (!*step) {
@@ -62,7 +62,7 @@ class PodMigration {
         if (files.empty()) return take_etcd(*deployed);
         if (files.size() > 1 || deployed)
             return refused(
-                "is there beside " + (deployed ? "a deployed etcd" : files.back().string()) +
+                "exists alongside " + (deployed ? "a deployed etcd" : files.back().string()) +
                     ", and only one of them can be migrated; rename the file that is out "
                     "of date to state.db.abandoned",
                 files.front());
@@ -74,8 +74,8 @@ class PodMigration {
                              const std::optional<DeployedEtcd>& deployed) {
         for (const fs::path& file : files)
             warn(file.string() +
-                 ": was not migrated, because this cluster has data in etcd already. If the file "
-                 "is not needed any more, rename it to state.db.abandoned");
+                 ": was not migrated, because this cluster already has data in etcd. If the file "
+                 "is no longer needed, rename it to state.db.abandoned");
         if (!deployed) return {};
         // A restart must not need it.
         const auto source = open(*deployed);
@@ -83,9 +83,10 @@ class PodMigration {
         const auto closed = (*source)->is_closed();
         if (!closed || *closed) return {};
         return refused(
-            "takes writes again after its migration, so this cluster may be older. To keep "
-            "this cluster, remove migrateFromDeployedEtcd; to migrate again, first delete "
-            "this cluster's data: docs/kubernetes/operate.md#remove",
+            "was migrated but is accepting writes again, so this cluster may be out of date. To "
+            "keep "
+            "this cluster, remove migrateFromDeployedEtcd; to migrate again, first delete this "
+            "cluster's data: docs/kubernetes/operate.md#remove",
             (*source)->name());
     }
 
@@ -108,16 +109,16 @@ class PodMigration {
     Result<void> take_kine(const fs::path& file) {
         if (present(with_suffix(file, ".migrated")))
             return refused(
-                "is there beside state.db.migrated, which an earlier migration has left; "
-                "move that one away",
+                "exists alongside state.db.migrated, which was left by an earlier migration; move "
+                "state.db.migrated elsewhere",
                 file);
-        warn("migrates " + file.string() + " to etcd");
+        warn("migrating " + file.string() + " to etcd");
         const auto taken = take([&](const fs::path& to) { return revisions::read_kine(file, to); });
         if (taken) return report(*taken, file.string() + ", which is now state.db.migrated");
         if (taken.error().where != file) return tl::unexpected(taken.error());
         return refused(taken.error().what +
-                           "; put a backup in its place, or rename it to state.db.abandoned to "
-                           "begin without its content",
+                           "; replace the file with a backup, or rename it to state.db.abandoned "
+                           "to start without its data",
                        file);
     }
 
@@ -125,7 +126,7 @@ class PodMigration {
         const auto source = open(deployed);
         if (!source) return tl::unexpected(source.error());
         const std::string name = (*source)->name();
-        warn("migrates " + name);
+        warn("migrating " + name);
         auto taken = take([&](const fs::path& to) { return copy_all(**source, to); });
         if (taken) return report(*taken, name + ", which refuses writes from now on");
         if (auto reopened = (*source)->reopen(); !reopened)
@@ -143,7 +144,7 @@ class PodMigration {
                 return migration::etcd_source(std::move(*client), "etcd at " + url);
             asked += (asked.empty() ? "" : ", ") + url;
         }
-        return unavailable("no member of the deployed etcd serves; its content is to be migrated",
+        return unavailable("cannot migrate the deployed etcd: none of its members is serving",
                            asked);
     }
 
@@ -193,8 +194,7 @@ class PodMigration {
 
     Result<void> report(const migration::Survey& taken, const std::string& from) {
         for (const std::string& key : taken.too_large)
-            warn(key +
-                 ": is larger than a request of etcd may be; it can be read, but not changed");
+            warn(key + ": exceeds etcd's request size limit; it can be read, but not changed");
         const std::string line =
             "the migration to etcd is complete: " + render_keys(taken.content.keys) +
             " at revision " + std::to_string(taken.content.revision.value) + " from " + from;

@@ -113,7 +113,7 @@ Result<Capacity> check_capacity(const local::Layout& layout, const Trial& trial)
     }
     std::error_code error;
     capacity.disk_free = fs::space(layout.replica(Ordinal{0}), error).available;
-    if (error) return failed("measure the disk", error.value(), layout.replica(Ordinal{0}));
+    if (error) return failed("check free disk space", error.value(), layout.replica(Ordinal{0}));
     return capacity;
 }
 
@@ -147,7 +147,7 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
               << survey.content.revision.value << ", " << render_size(survey.size) << ", "
               << survey.leases << (survey.leases == 1 ? " lease\n" : " leases\n");
     std::cout << render_table({
-        {"writes", std::to_string(std::lround(trial.writes_a_second)) + " a second"},
+        {"writes", std::to_string(std::lround(trial.writes_a_second)) + " per second"},
         {"clients", render_names(trial.clients)},
         {"API servers", render_names(trial.names.api_servers)},
         {"quota", capacity.quota ? render_size(*capacity.quota) : "no limit"},
@@ -161,7 +161,8 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         std::cout << "above etcd's request limit, so it can be read but not changed: " << key
                   << "\n";
     for (const auto& keys : trial.names.alike)
-        std::cout << "one name in MySQL, but separate keys in etcd: " << render_names(keys) << "\n";
+        std::cout << "the same key in MySQL, but separate keys in etcd: " << render_names(keys)
+                  << "\n";
     std::cout
         << "Every revision is kept. The old store keeps its data, and refuses writes afterwards.\n"
         << "To migrate: " << apply << std::endl;
@@ -197,7 +198,8 @@ std::string token_of(const MigrationSource& source, const Json& status) {
 
 Exit plan_migration(const PlanArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, "set it in the values of the chart"); !machine)
+    if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
+        !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
@@ -220,7 +222,7 @@ Exit plan_migration(const PlanArguments& arguments) {
     if (trial->names.has_reserved)
         return fail(Exit::refused,
                     trial->source + ": has the key " + migration::unused_revision_key +
-                        ", which a migration uses itself; rename or delete that key");
+                        ", which is reserved for migrations; rename or delete that key");
     const auto capacity = check_capacity(layout, *trial);
     if (!capacity) return fail(Exit::refused, capacity.error());
 
@@ -241,20 +243,20 @@ Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
     if (!closed) return fail(Exit::usage, closed.error());
     if (!*closed) return Exit::ok;
     // An etcd is closed by the same alarm that it raises itself for damage.
-    const std::string doubt =
-        place.place.starts_with("http")
-            ? "; but if no migration ended there, its members' content differs: repair it first"
-            : "";
+    const std::string doubt = place.place.starts_with("http")
+                                  ? "; if this etcd was never migrated, its members have "
+                                    "inconsistent data: repair it first"
+                                  : "";
     return fail(Exit::refused, source.name() +
-                                   ": refuses writes, as after a migration; to use it again: "
-                                   "quorate migrate abort " +
+                                   ": refuses writes, probably because it was migrated; to use it "
+                                   "again: quorate migrate abort " +
                                    as_word(place.place) + doubt);
 }
 
 Option add_source(const Verb& verb, MigrationSource& source) {
     verb.add_option(
         "--keys", source.keys,
-        "for an etcd source: a directory with ca.crt, client.crt and client.key, or ca.key");
+        "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
     verb.add_option("--password-file", source.password_file,
                     "file with the database password; default: PGPASSWORD or MYSQL_PWD");
     return verb.add_option("source", source.place, migration_source_help);
@@ -262,8 +264,8 @@ Option add_source(const Verb& verb, MigrationSource& source) {
 
 void add_migrate_plan(const Verb& migrate) {
     auto arguments = std::make_shared<PlanArguments>();
-    const Verb verb =
-        migrate.add_verb("plan", "what would move, whether it fits, and how long it takes");
+    const Verb verb = migrate.add_verb(
+        "plan", "shows what would be migrated, whether it fits, and how long it would take");
     verb.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
     add_source(verb, arguments->source).required();
     add_output(verb, arguments->output);

@@ -40,13 +40,13 @@ class RealMigration final : MigrationPorts {
         if (reached != (aborts ? MigrationPhase::aborted : MigrationPhase::done))
             return exit_ == Exit::ok ? Exit::failed : exit_;
         if (aborts) {
-            std::cout << source_.name() << " takes writes as before" << std::endl;
+            std::cout << source_.name() << " accepts writes as before" << std::endl;
             return Exit::ok;
         }
         // Without it, a key of Quorate's would stay in the cluster for ever.
         static_cast<void>(target_->erase(migration::unused_revision_key, ask_deadline));
         std::cout << source_.name() << " is at revision " << state_.revision.value
-                  << " and refuses writes; the new cluster holds the same, and serves after "
+                  << " and refuses writes; the new cluster has the same data and was serving after "
                   << (clock::since_boot() - closed_).us / 1000 << " ms" << std::endl;
         return Exit::ok;
     }
@@ -243,10 +243,10 @@ Exit run_then(const std::string& command) {
     std::cout << "running: " << command << std::endl;
     const int status = std::system(command.c_str());
     if (status == 0) return Exit::ok;
-    return fail(Exit::failed,
-                "the migration is done, but this command failed: " + command +
-                    "; start the control plane with its new store now, or repeat this with another "
-                    "--then");
+    return fail(
+        Exit::failed,
+        "the migration is done, but this command failed: " + command +
+            "; start the control plane with its new store now, or retry with a different --then");
 }
 
 Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state) {
@@ -262,8 +262,8 @@ Result<void> must_have_no_client_writes(const local::Layout& layout, const Migra
         return {};
     return refused(
         "a client has written to this cluster since the migration was interrupted, and a new copy "
-        "would replace that; stop the client, then set its writes aside with: quorate migrate "
-        "abort" +
+        "would overwrite those writes; stop the client, then set its writes aside with: quorate "
+        "migrate abort" +
             in_dir(layout),
         layout.root());
 }
@@ -280,8 +280,8 @@ Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann:
     const auto* found = std::get_if<std::vector<std::string>>(&keys);
     if (found != nullptr && found->empty()) return member;
     return refused(
-        "holds keys, which the migration would replace; use an empty cluster: quorate up "
-        "--dir ANOTHER",
+        "already contains keys, which the migration would overwrite; use an empty cluster: quorate "
+        "up --dir ANOTHER",
         layout.root());
 }
 

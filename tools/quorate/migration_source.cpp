@@ -23,7 +23,7 @@ constexpr std::string_view sqlite = "sqlite:";
 
 Result<std::unique_ptr<migration::Source>> open_file(const fs::path& file) {
     std::error_code error;
-    if (!fs::is_regular_file(file, error)) return refused("there is no such file", file);
+    if (!fs::is_regular_file(file, error)) return refused("no such file", file);
     return migration::kine_source([file] { return sql::open_sqlite(file, sql::Access::write); },
                                   "kine in " + file.string());
 }
@@ -32,7 +32,7 @@ Result<std::string> read_password(const fs::path& file) {
     if (file.empty()) return std::string();
     const auto text = read_file(file);
     if (!text) return tl::unexpected(text.error());
-    if (!*text) return refused("there is no such file", file);
+    if (!*text) return refused("no such file", file);
     return (*text)->substr(0, (*text)->find_first_of("\r\n"));
 }
 
@@ -54,7 +54,7 @@ Result<std::unique_ptr<migration::Source>> open_etcd(const MigrationSource& sour
     // Its agents would disarm the alarm that keeps it closed.
     const std::string& name = member->origin.member;
     if (name.starts_with("quorate-") && std::isdigit(static_cast<unsigned char>(name.back())) != 0)
-        return refused("is a cluster of Quorate already; take its content with quorate up --from",
+        return refused("is already a Quorate cluster; copy its data with quorate up --from",
                        source.place);
     return migration::etcd_source(member->client, "etcd at " + source.place);
 }
@@ -70,11 +70,11 @@ Result<std::unique_ptr<migration::Source>> open_directory(const fs::path& direct
             stores.push_back(std::string(sqlite) + (at / "state.db").string());
         if (present(at / "etcd/member")) stores.push_back(at / "etcd");
     }
-    if (stores.empty()) return refused("holds neither a state.db nor data of etcd", directory);
+    if (stores.empty()) return refused("contains neither a state.db nor etcd data", directory);
     if (stores.size() > 1)
-        return refused(
-            "holds more than one store; name the current one: " + stores[0] + " or " + stores[1],
-            directory);
+        return refused("contains more than one store; specify the current one: " + stores[0] +
+                           " or " + stores[1],
+                       directory);
     if (stores[0].starts_with(sqlite)) return open_file(stores[0].substr(sqlite.size()));
     const auto setup = read_setup(setup_file);
     if (!setup) return tl::unexpected(setup.error());
@@ -101,7 +101,7 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
         return open_directory(place, scratch, setup);
     }
     if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
-    return refused(std::string("is not a source; name ") + migration_source_help, place);
+    return refused(std::string("is not a valid source; specify ") + migration_source_help, place);
 }
 
 MigrationSource with_absolute_paths(MigrationSource source) {

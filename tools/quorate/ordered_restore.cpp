@@ -50,7 +50,7 @@ Result<void> restore(const RestorePlace& place, const Received& received, Revisi
         return tl::unexpected(Failure{kind, what + "; or " + how_to_give_up(), where});
     }
     if (auto put = volume.put_in_place("replaced-by-restore"); !put) return put;
-    warn("restored the snapshot; the other replicas join this one");
+    warn("restored the snapshot; the other replicas will join this replica");
     return remove_tree(received.folder);
 }
 
@@ -98,13 +98,13 @@ Result<void> carry_out_restore(const std::function<std::optional<RestoreOrder>()
         if (!order) return {};
         const auto record = place.store->record();
         if (record && (!*record || (*record)->epoch != order->epoch)) return {};
-        std::string line = "waits until replica 0 has restored a snapshot";
+        std::string line = "waiting for replica 0 to restore a snapshot";
         if (record && self == Ordinal{0}) {
             if (const auto served = served_before(received, order->token))
                 return restore(place, received, *served);
             line =
-                "the snapshot that is to be restored is not on this volume. Repeat kubectl "
-                "quorate restore apply, or " +
+                "the snapshot to restore is not on this volume. Repeat kubectl quorate restore "
+                "apply, or " +
                 how_to_give_up();
         }
         if (line != last) warn(line);

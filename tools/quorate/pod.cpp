@@ -88,8 +88,9 @@ Result<std::optional<host::SideProgramSpec>> control_plane_of(
     const vcluster::Config& configured, const std::filesystem::path& file,
     const std::vector<std::string>& given) {
     if (!given.empty() && !configured.control_plane.empty())
-        return refused("quorate.controlPlane.command: another command follows --; leave out one",
-                       file);
+        return refused(
+            "quorate.controlPlane.command: a command is also given after --; remove one of the two",
+            file);
     const std::vector<std::string>& command = given.empty() ? configured.control_plane : given;
     if (command.empty()) return std::optional<host::SideProgramSpec>();
     const auto program = program_in_image(command.front());
@@ -125,11 +126,12 @@ Result<Pod> this_pod() {
     if (!service) return tl::unexpected(service.error());
     const auto replica = parse_replica_name(*name);
     if (!replica)
-        return refused(*name + " is not a pod of a StatefulSet; run it in one", "POD_NAME");
+        return refused(*name + " is not a StatefulSet pod; run the agent in a StatefulSet",
+                       "POD_NAME");
     if (replica->ordinal.value >= limits::replicas_max)
         return refused(*name + ": replica " + std::to_string(replica->ordinal.value) +
-                           "; there are at most " + std::to_string(limits::replicas_max) +
-                           ": scale the StatefulSet down",
+                           "; the maximum replica count is " +
+                           std::to_string(limits::replicas_max) + ": scale the StatefulSet down",
                        "POD_NAME");
     return Pod{{replica->set, *space}, *service, replica->ordinal};
 }
@@ -160,7 +162,7 @@ Result<void> certificates(const kube::Client& client, const Pod& pod,
         if (authority.error().kind == FailureKind::refused || in_vain()) return authority;
         // Without an authority nothing can be started, so nothing is lost by waiting.
         const std::string line = authority.error().where + ": " + authority.error().what;
-        if (line != last_printed) std::fprintf(stderr, "quorate: %s; asking again\n", line.c_str());
+        if (line != last_printed) std::fprintf(stderr, "quorate: %s; retrying\n", line.c_str());
         last_printed = line;
         std::this_thread::sleep_for(ask_again);  // no event says that the API server is back
     }
@@ -171,7 +173,8 @@ Result<void> certificates(const kube::Client& client, const Pod& pod,
 Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& configured) {
     if (!configured.migrates_deployed_etcd) return std::optional<DeployedEtcd>();
     const auto members =
-        variable("QUORATE_DEPLOYED_ETCD", "set it to the URLs of its members, as the chart does");
+        variable("QUORATE_DEPLOYED_ETCD",
+                 "set it to the URLs of the deployed etcd's members, as the chart does");
     if (!members) return tl::unexpected(members.error());
     DeployedEtcd deployed;
     std::istringstream urls(*members);
@@ -225,9 +228,9 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         return fail(Exit::usage,
                     "controlPlane.backingStore." +
                         std::string(vcluster::name_of(configured->store)) +
-                        " is on, so there is no etcd for Quorate to run in this pod; "
-                        "turn controlPlane.backingStore.etcd.embedded on instead. That etcd starts "
-                        "empty; to bring the data along, see docs/migration.md#into-kubernetes");
+                        " is enabled, so there is no etcd for Quorate to run in this pod; enable "
+                        "controlPlane.backingStore.etcd.embedded instead. That etcd starts empty; "
+                        "to migrate the data, see docs/migration.md#into-kubernetes");
     const auto control_plane = control_plane_of(*configured, config_file, command);
     if (!control_plane) return fail(Exit::usage, control_plane.error());
     const auto deployed = deployed_etcd(*configured);
@@ -343,8 +346,8 @@ Result<std::filesystem::path> program_in_image(const std::string& name) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(program, none) || ::access(program.c_str(), X_OK) != 0)
         return refused(
-            "the control plane is not in this image; the image must hold quorate and the control "
-            "plane: tools/image --with FILE makes one",
+            "the control plane is not in this image; build an image that contains both quorate and "
+            "the control plane with tools/image --with FILE",
             name);
     return program;
 }

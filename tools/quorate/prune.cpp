@@ -96,9 +96,9 @@ Result<void> tidy_after(const revisions::Manifest& taken, store::ObjectStore& st
     const revisions::Manifest* before = one_before(listed->snapshots, taken);
     if (before != nullptr && taken.content.keys < before->content.keys / 2) {
         warn(taken.name + ": holds " + render_keys(taken.content.keys) +
-             "; the one before it held " + std::to_string(before->content.keys) +
-             (keep ? ". Nothing was deleted from the store; if this is right, run quorate snapshot "
-                     "prune"
+             "; the previous snapshot held " + std::to_string(before->content.keys) +
+             (keep ? ". Nothing was deleted from the store; if this is expected, run quorate "
+                     "snapshot prune"
                    : ""));
         return {};
     }

@@ -79,7 +79,7 @@ Result<api::Explained> decision_at(const journal::Source& source, EventSeq seq) 
         return false;
     });
     if (!read) return tl::unexpected(read.error());
-    if (!found) return refused("there is no such event; " + range, "--event");
+    if (!found) return refused("no such event; " + range, "--event");
     return std::move(*found);
 }
 

@@ -4,6 +4,7 @@
 
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 #include "tools/quorate/target.hpp"
 
@@ -56,9 +57,9 @@ Exit plan(const RecoverArguments& arguments) {
         // An agent that is cut off makes a plan although the other members serve.
         if (status)
             for (const Json& member : (*status)["members"])
-                if (member["ready"] == true)
+                if (serves_clients(member))
                     return fail(Exit::refused, text_in(member, "name") +
-                                                   " serves, so quorum is not lost; see " +
+                                                   " is serving, so quorum is not lost; see " +
                                                    target->command("status"));
         plan["set_aside"] = former;
         if (!printed(arguments, plan))
@@ -85,7 +86,7 @@ Exit apply(const RecoverArguments& arguments) {
                     });
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
-              << " waits until it is done" << std::endl;
+              << " waits for the rebuild to finish" << std::endl;
     return Exit::ok;
 }
 

@@ -97,7 +97,7 @@ std::string render_unresolved(const Json& members) {
         // An agent of an older release does not report this.
         if (!member.value("resolves", true))
             names += (names.empty() ? "" : ", ") + text_in(member, "name");
-    return names.empty() ? "" : "DNS does not resolve for other replicas: " + names + "\n";
+    return names.empty() ? "" : "other replicas cannot resolve the DNS name of: " + names + "\n";
 }
 
 std::string render_troubles(const Json& members) {
@@ -135,11 +135,11 @@ std::string render_set_aside(const Json& members) {
             bytes += one["bytes"].get<std::uint64_t>();
         const std::size_t more = (*reported)["kept"].size();
         if (more > 0)
-            text += name + "former data is kept in " + text_in((*reported)["kept"][0], "folder") +
+            text += name + "old data is kept in " + text_in((*reported)["kept"][0], "folder") +
                     (more > 1 ? " and " + std::to_string(more - 1) + " more" : "") + ", " +
                     render_size(bytes) + "; see quorate set-aside list\n";
         for (const Json& one : (*reported)["deleted"])
-            text += name + "deleted the former data " + text_in(one, "folder") + ": " +
+            text += name + "deleted the old data " + text_in(one, "folder") + ": " +
                     text_in(one, "because") + "\n";
     }
     return text;
@@ -152,18 +152,18 @@ std::string render_backup(const Json& backup) {
     const auto size = backup.value("waiting_bytes", std::uint64_t{0});
     const std::string waiting = size == 0 ? ""
                                           : "; " + render_size(size) + " of changes since " +
-                                                utc_text(stored) + " wait on this machine";
+                                                utc_text(stored) + " are buffered on this machine";
     if (backup["replica"].is_null())
-        return text + "does not run; the agent of the leader makes it\n";
+        return text + "not running; only the leader's agent runs the backup\n";
     if (const std::string trouble = backup.value("trouble", ""); !trouble.empty())
         return text + trouble + "; trying again" + waiting + "\n";
     const Instant proven{backup.value("proven_until_us", std::int64_t{0})};
     const Instant drilled{backup.value("drilled_at_us", std::int64_t{0})};
     const std::string failed = backup.value("drill_trouble", "");
-    if (stored == Instant{}) return text + "takes the first snapshot\n";
-    return text + "has every change until " + utc_text(stored) +
+    if (stored == Instant{}) return text + "taking the first snapshot\n";
+    return text + "has every change up to " + utc_text(stored) +
            (proven == Instant{} ? ", not compared with a member yet"
-                                : ", proven until " + utc_text(proven)) +
+                                : ", verified up to " + utc_text(proven)) +
            (drilled == Instant{} ? "" : ", restored by a drill at " + utc_text(drilled)) + waiting +
            "\n" + (failed.empty() ? "" : failed + "\n");
 }
@@ -229,17 +229,19 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
     text += "no report from: " + list_of(plan["silent"]) + "\n";
     text += "acknowledged writes: ";
     text += plan["may_lose"] == true
-                ? "those that only the lost or silent replicas held may be lost\n"
-                : "none is lost, the best survivor holds all of them\n";
+                ? "may be lost if only the lost or unreachable replicas had them\n"
+                : "none will be lost; the most up-to-date surviving replica has all of them\n";
     text += "revision is raised by: " + text_in(plan, "revision_raised_by") + "\n";
     // An agent of an older release does not report this.
     text += render_set_aside(plan.value("set_aside", Json::array())) + "\n";
     if (const std::string blocked = plan.value("blocked_by", ""); !blocked.empty())
-        return text + "It cannot be carried out yet: " + blocked + "\n";
+        return text + "The plan cannot be applied yet: " + blocked + "\n";
     const std::size_t survivors = plan["survivors"].size();
     if (survivors >= quorum(survivors + plan["gone"].size() + plan["silent"].size()))
-        text += "The volumes of a quorum are there. Do not rebuild unless status advises it.\n";
-    return text + "If a silent replica can be brought back, do that instead of a rebuild.\n" +
+        text +=
+            "Enough volumes remain for a quorum. Do not rebuild unless the status output "
+            "recommends it.\n";
+    return text + "If an unreachable replica can be brought back, do that instead of a rebuild.\n" +
            "To rebuild the cluster from replica " + text_in(plan["survivors"][0], "ordinal") +
            ":\n  " + apply + " --token " + text_in(plan, "token") + "\n";
 }

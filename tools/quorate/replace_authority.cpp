@@ -22,13 +22,12 @@ Exit restart_outdated(AuthorityPlace& place, const Authority& authority) {
         const std::string name = "replica " + std::to_string(next.value);
         if (std::find(restarted.begin(), restarted.end(), next) != restarted.end())
             return fail(Exit::failed, name +
-                                          " was restarted, and its etcd still trusts authorities "
-                                          "that differ from the newest ca.crt");
+                                          " was restarted, but the CAs that its etcd trusts still "
+                                          "differ from the latest ca.crt");
         if (const Exit served = place.restart(next); served != Exit::ok) return served;
         restarted.push_back(next);
-        std::cout << name << " serves again and trusts "
-                  << (trusted.size() > 1 ? "both authorities" : "the new authority alone")
-                  << std::endl;
+        std::cout << name << " is serving again and trusts "
+                  << (trusted.size() > 1 ? "both CAs" : "only the new CA") << std::endl;
     }
 }
 
@@ -43,8 +42,8 @@ Exit finish_it(AuthorityPlace& place, const Authority& authority) {
         return fail(Exit::failed, renewed.error());
     const auto last = take(place, pki::forget_former(authority));
     if (!last) return fail(Exit::failed, last.error());
-    std::cout << "all certificates are signed by the new authority; members restart one by one, "
-                 "to stop trusting the former one"
+    std::cout << "all certificates are signed by the new CA; restarting members one at a time so "
+                 "that they stop trusting the old CA"
               << std::endl;
     return restart_outdated(place, *last);
 }
@@ -61,12 +60,12 @@ Exit replace_authority(AuthorityPlace& place, bool finish) {
         // An earlier replacement was interrupted during its last restarts.
         if (!outdated->empty()) {
             const Exit done = restart_outdated(place, *authority);
-            if (done == Exit::ok) std::cout << "the authority is replaced" << std::endl;
+            if (done == Exit::ok) std::cout << "the CA has been replaced" << std::endl;
             return done;
         }
         authority = take(place, pki::trust_next(*authority));
         if (!authority) return fail(Exit::failed, authority.error());
-        std::cout << "there is a second authority; members restart one by one, to trust both"
+        std::cout << "added a second CA; restarting members one at a time so that they trust both"
                   << std::endl;
     }
     if (pki::stage_of(*authority) == Stage::next_is_trusted) {
@@ -77,12 +76,13 @@ Exit replace_authority(AuthorityPlace& place, bool finish) {
     if (!finish) {
         if (auto renewed = place.renew(AuthorityPlace::Which::of_clients); !renewed)
             return fail(Exit::failed, renewed.error());
-        std::cout << "every member trusts the former and the new authority\n"
-                  << place.for_clients() << "when they have it: " << place.go_on() << std::endl;
+        std::cout << "every member trusts both the old and the new CA\n"
+                  << place.for_clients()
+                  << "once all clients have the new files, run: " << place.go_on() << std::endl;
         return Exit::ok;
     }
     const Exit done = finish_it(place, *authority);
-    if (done == Exit::ok) std::cout << "the authority is replaced" << std::endl;
+    if (done == Exit::ok) std::cout << "the CA has been replaced" << std::endl;
     return done;
 }
 

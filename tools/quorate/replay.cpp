@@ -33,9 +33,10 @@ Exit replay_journal(const std::string& path, bool quiet) {
 void add_replay(const Verb& program) {
     auto path = std::make_shared<std::string>();
     auto quiet = std::make_shared<bool>(false);
-    const Verb verb = program.add_verb("replay", "repeats and compares the decisions of a journal");
+    const Verb verb =
+        program.add_verb("replay", "replays a journal and checks that the decisions match");
     verb.add_option("path", *path, "a journal directory or an exported file").required();
-    verb.add_flag("--quiet", *quiet, "only the verdict, no timeline");
+    verb.add_flag("--quiet", *quiet, "print only the result, without the timeline");
     verb.runs([path, quiet] { return replay_journal(*path, *quiet); });
 }
 

@@ -78,9 +78,10 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
     if (paths.empty()) paths.push_back(arguments.dir.empty() ? default_dir() : arguments.dir);
     for (const std::string& path : paths) {
         if (!present(path))
-            return fail(Exit::usage, path +
-                                         ": not found; name the directory of a cluster, "
-                                         "exported journals, or --namespace");
+            return fail(
+                Exit::usage,
+                path +
+                    ": not found; specify a cluster directory, exported journals, or --namespace");
         into.name += (into.name.empty() ? "" : ", ") + home_at(path).root().filename().string();
         for (const fs::path& one : journals_at(path))
             if (const auto read = read_account(one, into); !read)
@@ -116,8 +117,9 @@ Exit fail_without_events(const ReportSources& sources) {
     for (const incident::Account& account : sources.accounts)
         last = std::max(last, account.last());
     if (last)
-        return fail(Exit::usage, "--since: the last event is older, from " + replay::utc(*last) +
-                                     "; give a longer duration, or leave --since out");
+        return fail(Exit::usage, "--since: no events in this period; the last one was at " +
+                                     replay::utc(*last) +
+                                     "; give a longer duration, or omit --since");
     return fail(Exit::journal, "no journal with events was found" +
                                    (sources.notes.empty() ? "" : ". " + sources.notes.front()));
 }
@@ -126,11 +128,13 @@ Exit write_incident(const ReportArguments& arguments, Reach reach) {
     const bool remote =
         reach == Reach::by_kubectl || !arguments.passed.empty() || !arguments.name.empty();
     if (remote && !(arguments.paths.empty() && arguments.dir.empty()))
-        return fail(Exit::usage, "name either local paths or a cluster in Kubernetes, not both");
+        return fail(Exit::usage, "specify either local paths or a cluster in Kubernetes, not both");
     std::error_code error;
     if (const auto there = fs::symlink_status(arguments.file, error);
         arguments.file != "-" && fs::exists(there) && !fs::is_regular_file(there))
-        return fail(Exit::usage, arguments.file + ": is not a regular file; -o - prints the page");
+        return fail(
+            Exit::usage,
+            arguments.file + ": is not a regular file; use -o - to write the page to stdout");
     ReportSources sources;
     if (!arguments.since.empty()) {
         const auto span = duration_of("--since", arguments.since);
@@ -150,7 +154,8 @@ Exit write_incident(const ReportArguments& arguments, Reach reach) {
     if (arguments.file == "-") {
         // The page's policy allows its script only if no byte of it has changed.
         std::ostream out(unfiltered(std::cout));
-        return out << page << std::flush ? Exit::ok : fail(Exit::failed, "cannot print the page");
+        return out << page << std::flush ? Exit::ok
+                                         : fail(Exit::failed, "cannot write the page to stdout");
     }
     if (auto written = replace_file(fs::absolute(arguments.file, error), page); !written)
         return fail(Exit::failed, written.error());
@@ -168,8 +173,7 @@ void add_report(const Verb& program, Reach reach) {
     const Verb verb =
         program.add_verb("report", "writes an HTML page with a timeline of what happened, and why");
     verb.add_option("--since", arguments->since, "only events newer than this, such as 2h");
-    verb.add_option("-o,--output", arguments->file, "the file to write; - is stdout")
-        .show_default();
+    verb.add_option("-o,--output", arguments->file, "output file, or - for stdout").show_default();
     if (reach == Reach::by_kubectl) {
         kubectl::add_target(verb, *arguments);
     } else {

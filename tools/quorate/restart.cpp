@@ -63,8 +63,8 @@ Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Spa
             std::this_thread::sleep_for(look_period);
         else
             return fail(Exit::timed_out,
-                        "replica " + std::to_string(replica) + " passed no health check in " +
-                            host::to_text(timeout) +
+                        "replica " + std::to_string(replica) +
+                            " did not pass a health check within " + host::to_text(timeout) +
                             ", so it is not safe to restart a member; see quorate status");
     }
     return await(layout, steady, timeout);
@@ -83,7 +83,7 @@ Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout) {
         Outcome outcome = look(layout, ordinal, before);
         if (outcome.came != Came::not_yet) return outcome;
         if (std::chrono::steady_clock::now() >= deadline)
-            return {Came::not_yet, "it does not serve after " + host::to_text(timeout) +
+            return {Came::not_yet, "it is still not serving after " + host::to_text(timeout) +
                                        "; see quorate status and " +
                                        layout.etcd_log(ordinal).string()};
         std::this_thread::sleep_for(look_period);  // agents answer questions, and send no events

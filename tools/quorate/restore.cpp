@@ -67,7 +67,7 @@ Exit plan(RestoreArguments arguments) {
     const auto moment = moment_of(arguments.moment);
     if (!moment) return fail(Exit::usage, moment.error());
     arguments.source.moment = *moment;
-    if (auto machine = must_not_be_in_a_pod(layout, "use quorate on a machine"); !machine)
+    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl quorate restore"); !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
@@ -122,7 +122,7 @@ Exit apply(const RestoreArguments& arguments) {
     if (!plan) return fail(Exit::usage, plan.error());
     if (plan->token != arguments.token)
         return fail(Exit::refused,
-                    "this is not the token of the last plan; run quorate restore plan");
+                    "the token does not match the latest plan; run quorate restore plan");
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
     const auto record = place->store->record();
@@ -130,15 +130,16 @@ Exit apply(const RestoreArguments& arguments) {
     if (auto begun = write_restore_plan(layout, *plan); !begun)
         return fail(Exit::failed, advised(begun.error(), place->volume));
     RestoredVolume volume(std::move(*place));
-    std::cout << "preparing the data; the cluster runs meanwhile" << std::endl;
+    std::cout << "preparing the data; the cluster is still running" << std::endl;
     if (auto made = volume.prepare(plan->source, plan->served); !made)
         return unusable(made.error());
     const bool runs = running_up(layout).has_value();
     const Revision before = served_revision(layout);
     if (before > plan->served)
-        std::cout << before.value - plan->served.value
-                  << " revisions were written since the plan; they are set aside as well"
-                  << std::endl;
+        std::cout
+            << before.value - plan->served.value
+            << " revisions have been written since the plan was made; they are set aside as well"
+            << std::endl;
     const auto remember = [&](std::uint32_t replicas) {
         plan->replicas = replicas;
         return write_restore_plan(layout, *plan);
@@ -164,8 +165,8 @@ Exit abort(const RestoreArguments& arguments) {
     if (!plan) return fail(Exit::usage, plan.error());
     if (is_half_begun(layout))
         return fail(Exit::refused,
-                    "the previous data is set aside already; finish the restore: quorate restore "
-                    "apply --token " +
+                    "the previous data has already been set aside; finish the restore: quorate "
+                    "restore apply --token " +
                         plan->token + in_dir(layout));
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
@@ -194,7 +195,7 @@ Exit receive(const ReceiveArguments& arguments) {
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
     const Verb verb = program.add_verb("restore", "restores a running cluster from a snapshot");
-    const Verb planned = verb.add_verb("plan", "what would change");
+    const Verb planned = verb.add_verb("plan", "shows what a restore would change");
     planned.add_option("source", arguments->source.place, "snapshot store or snapshot file")
         .required();
     planned.add_option("--snapshot", arguments->source.name,
@@ -213,8 +214,8 @@ void add_restore(const Verb& program) {
     aborted.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     aborted.runs([arguments] { return abort(*arguments); });
     auto received = std::make_shared<ReceiveArguments>();
-    const Verb receiving =
-        verb.add_verb("receive", "in a pod: keeps the snapshot that kubectl quorate restore sends");
+    const Verb receiving = verb.add_verb(
+        "receive", "in a pod: stores the snapshot that kubectl quorate restore sends");
     receiving.add_option("--token", received->token, "token of the plan").required();
     receiving.add_option("--served", received->served, "the newest revision that clients have seen")
         .required();

@@ -29,8 +29,8 @@ Result<RestorePlan> read_restore_plan(const local::Layout& layout) {
     if (!text) return tl::unexpected(text.error());
     if (!*text)
         return refused(
-            "there is no plan; make one with quorate restore plan. If a restore was interrupted "
-            "after its data was in place, it is done: see quorate status",
+            "there is no plan; create one with quorate restore plan. If a restore was interrupted "
+            "after it replaced the data, there is no need to repeat it: see quorate status",
             layout.root());
     const auto json = json_in(**text);
     try {

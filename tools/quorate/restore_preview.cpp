@@ -33,8 +33,8 @@ std::string render(const revisions::Comparison& changes) {
         text += "the API server needs its encryption key for this snapshot: " + key + "\n";
     for (const std::string& token : changes.k3s_tokens)
         text +=
-            "a k3s or rke2 server needs the token of that time: the SHA-256 of its password "
-            "begins with " +
+            "a k3s or rke2 server needs the token that was in use when the snapshot was taken: the "
+            "SHA-256 of the token's password begins with " +
             token + "\n";
     return text;
 }
@@ -70,9 +70,9 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
         no != nullptr && no->refusal == Refusal::disk)
         return tl::unexpected(fail(Exit::failed, no->text));
     if (!std::holds_alternative<Bytes>(today))
-        return tl::unexpected(
-            fail(Exit::failed,
-                 member->origin.member + " returned no copy of the current data; try again"));
+        return tl::unexpected(fail(
+            Exit::failed,
+            member->origin.member + " did not return a snapshot of the current data; try again"));
     auto changes = revisions::compare_content(folder / "snapshot.db", folder / "today.db");
     if (!changes) return tl::unexpected(fail(Exit::failed, changes.error()));
     std::error_code ignored;
@@ -86,17 +86,19 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
     const auto& [plan, content, changes, other, at, read, copied, takes] = preview;
     return (other.value.empty() ? std::string()
                                 : "This snapshot is from another cluster, " + other.value + ".\n") +
-           "goes back to " + plan.name + (at == Instant{} ? "" : ", of " + utc_text(at)) +
+           "will restore " + plan.name + (at == Instant{} ? "" : ", as of " + utc_text(at)) +
            ": revision " + std::to_string(content.revision.value) + ", " +
            render_keys(content.keys) + "; " +
            (changes ? "the cluster is at revision " + std::to_string(plan.served.value) + "\n" +
                           render(*changes)
-                    : "no member serves, so it cannot be compared with the current data\n") +
+                    : "no member is serving, so the snapshot cannot be compared with the current "
+                      "data\n") +
            "Writes between now and the restore are lost as well. The current data is set aside on "
-           "each volume.\nNo replica serves " +
-           (takes ? "for about " + in_seconds(takes->away) + ", and all of them after about " +
-                        in_seconds(takes->whole)
-                  : "meanwhile") +
+           "each volume.\n"
+           "The cluster will be unavailable " +
+           (takes ? "for about " + in_seconds(takes->away) +
+                        ", and all replicas will be back after about " + in_seconds(takes->whole)
+                  : "during the restore") +
            ". Stop API servers before the restore and start them afterwards: they cache objects in "
            "memory.\nTo restore it: " +
            apply + "\n";

@@ -105,8 +105,8 @@ struct RestoredVolume::Parts {
         if (!done) return tl::unexpected(done.error());
         if (done->authentication_is_off)
             warn(
-                "etcd's authentication was on and is off now, because the agents have no etcd "
-                "user; docs/machine/access.md#users-of-etcd says how to switch it on again");
+                "etcd authentication has been disabled, because the agents have no etcd user; "
+                "docs/machine/access.md#users-of-etcd explains how to re-enable it");
         return {};
     }
 
@@ -141,8 +141,9 @@ struct RestoredVolume::Parts {
             if (!written->conflict) return {};
             const ClusterRecord prepared = std::exchange(record, next_record());
             if (record.token != prepared.token || tries_left == 0)
-                return refused("the cluster record was changed meanwhile; repeat this",
-                               place.own.name);
+                return refused(
+                    "the cluster record was changed in the meantime; repeat this command",
+                    place.own.name);
             record.replicas[Ordinal{0}] = *prepared.replicas.find(Ordinal{0});
         }
     }
@@ -205,7 +206,8 @@ Result<void> RestoredVolume::put_in_place(const std::string& why) {
     const std::string token = parts.record.token;
     parts.record = parts.next_record();  // agents may have written since
     if (parts.record.token != token)
-        return refused("the cluster was rebuilt meanwhile; repeat this", parts.place.own.name);
+        return refused("the cluster was rebuilt in the meantime; repeat this command",
+                       parts.place.own.name);
     if (auto marked = replace_file(parts.place.mark, ""); !marked) return marked;
     if (auto aside = disk::set_aside(parts.place.volume, {why, clock::wall()}); !aside)
         return tl::unexpected(aside.error());

@@ -75,7 +75,7 @@ Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t o
     auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup)
-        return refused("there is no cluster; quorate up makes one and starts its agents",
+        return refused("there is no cluster; quorate up creates one and starts its agents",
                        layout.root());
     // Reads the version again at every start: the package may have been upgraded since.
     auto etcd = find_etcd(etcd_of(**setup, Ordinal{ordinal}).string());
@@ -123,14 +123,14 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
 
 void add_run(const Verb& program) {
     auto arguments = std::make_shared<RunArguments>();
-    const Verb verb = program.add_verb("run", "runs one agent; quorate up and the chart do this");
+    const Verb verb = program.add_verb("run", "runs one agent; used by quorate up and the chart");
     verb.add_option("--dir", arguments->dir, "directory of the cluster (outside Kubernetes)")
         .show_default();
     verb.add_option("--ordinal", arguments->ordinal, "replica number (outside Kubernetes)");
-    verb.add_option("--config", arguments->config, "vcluster.yaml; in a pod of a StatefulSet")
+    verb.add_option("--config", arguments->config, "path to vcluster.yaml (in a StatefulSet pod)")
         .excludes({"--ordinal"});
     verb.add_option("command", arguments->command,
-                    "in a pod: a control plane, started when etcd is usable; after --")
+                    "in a pod: control plane command to start once etcd is usable, given after --")
         .excludes({"--ordinal"});
     verb.runs([arguments] {
         if (arguments->config) return run_in_pod(*arguments->config, arguments->command);

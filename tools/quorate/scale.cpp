@@ -42,15 +42,14 @@ Exit scale(const ScaleArguments& arguments) {
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (const auto restore = read_restore_plan(layout); restore && is_half_begun(layout))
-        return fail(
-            Exit::refused,
-            "a restore was interrupted while it replaced the data; finish it: quorate restore "
-            "apply --token " +
-                restore->token + in_dir(layout));
+        return fail(Exit::refused,
+                    "a restore was interrupted while replacing the data; finish it: quorate "
+                    "restore apply --token " +
+                        restore->token + in_dir(layout));
     if (const auto migration = read_migration(layout);
         migration && *migration && is_under_way(**migration))
         return fail(Exit::refused,
-                    "a migration into this cluster is under way, or was interrupted: see quorate "
+                    "a migration into this cluster is in progress or was interrupted: see quorate "
                     "migrate status" +
                         in_dir(layout));
     auto before = local::read_desired(layout.desired());
@@ -63,7 +62,7 @@ Exit scale(const ScaleArguments& arguments) {
     if (auto written = local::write_desired(layout.desired(), desired); !written)
         return fail(Exit::failed, written.error());
     if (replicas > 0 && replicas % 2 == 0)
-        warn(std::to_string(replicas) + " replicas survive no more failures than " +
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than " +
              std::to_string(replicas - 1) + "; an odd number is better");
     if (!arguments.wait) return Exit::ok;
     return await(layout, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
@@ -73,7 +72,8 @@ Exit scale(const ScaleArguments& arguments) {
 
 void add_scale(const Verb& program) {
     auto arguments = std::make_shared<ScaleArguments>();
-    const Verb verb = program.add_verb("scale", "sets the desired replicas; 0 pauses");
+    const Verb verb =
+        program.add_verb("scale", "sets the desired replica count; 0 pauses the cluster");
     verb.add_option("replicas", arguments->replicas, "number of replicas, 0 to 9").required();
     verb.add_flag("--wait", arguments->wait, "wait until the cluster is steady at the new size");
     verb.add_option("--timeout", arguments->timeout, "timeout for --wait").show_default();

@@ -124,8 +124,9 @@ tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& 
     for (const std::string& name : arguments.names)
         if (std::none_of(kept.begin(), kept.end(),
                          [&](const Json& one) { return has_name(one, name); }))
-            return tl::unexpected(fail(Exit::usage, name + ": nothing of this name is set aside; "
-                                                           "see quorate set-aside list"));
+            return tl::unexpected(
+                fail(Exit::usage,
+                     name + ": no set-aside data has this name; see quorate set-aside list"));
     Json all = Json::array();
     for (const Json& one : kept) {
         const bool named =
@@ -145,8 +146,9 @@ bool quorum_serves(const local::Layout& layout) {
 
 Exit purge_kept(const SetAsideArguments& arguments) {
     if (arguments.names.empty() && !arguments.older_than)
-        return fail(Exit::usage,
-                    "set-aside purge: name the folders, or say --older-than 7d (0s: all)");
+        return fail(
+            Exit::usage,
+            "set-aside purge: specify the folders, or use --older-than 7d (0s deletes all)");
     const local::Layout layout = home_at(arguments.dir);
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const std::vector<KeptVolume> there = volumes(layout);
@@ -161,8 +163,8 @@ Exit purge_kept(const SetAsideArguments& arguments) {
     const bool forced = arguments.force && !arguments.names.empty();
     if (!forced && !quorum_serves(layout))
         return fail(Exit::refused,
-                    "no quorum serves, and this may be the last copy of acknowledged writes; bring "
-                    "the members back first, or name the folders and add --force");
+                    "the cluster has no quorum, and this may be the last copy of acknowledged "
+                    "writes; bring the members back first, or specify the folders and add --force");
     std::cout << "deletes\n" << render_kept(*doomed) << std::flush;
     for (const KeptVolume& volume : there) {
         Folders folders;
@@ -192,7 +194,7 @@ void add_set_aside(const Verb& program) {
     add_output(listed, arguments->output);
     listed.runs([arguments] { return list_kept(*arguments); });
     purged.add_option("--older-than", arguments->older_than, "minimum age, such as 7d");
-    purged.add_option("names", arguments->names, "folders, as list shows them");
+    purged.add_option("names", arguments->names, "folder names from quorate set-aside list");
     purged.add_flag("--force", arguments->force, "delete the named folders even without a quorum");
     purged.runs([arguments] { return purge_kept(*arguments); });
 }

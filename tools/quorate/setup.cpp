@@ -33,7 +33,8 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
     const auto json = json_in(**content);
     if (!json.is_object()) return damaged("it is not a JSON object");
     try {
-        if (json.at("format") != format) return refused("is from another release of quorate", file);
+        if (json.at("format") != format)
+            return refused("was written by a different release of Quorate", file);
         Setup setup;
         setup.etcd = json.at("etcd").get<std::string>();
         for (const auto& one : json.value("etcd_of", nlohmann::json::array()))

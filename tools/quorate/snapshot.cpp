@@ -69,7 +69,7 @@ std::string render_reach(const std::vector<store::Object>& objects, const Manife
 }
 
 std::string render(const std::vector<Manifest>& all, const std::vector<store::Object>& objects) {
-    std::vector<std::vector<std::string>> rows{{"NAME", "TAKEN", "REVISION", "FOLLOWED UP TO",
+    std::vector<std::vector<std::string>> rows{{"NAME", "TAKEN", "REVISION", "CHANGES UP TO",
                                                 "KEYS", "DB", "SIZE", "PROVEN", "ENCRYPTED",
                                                 "MEMBER", "ETCD", "CLUSTER"}};
     for (const Manifest& one : all)
@@ -120,7 +120,7 @@ Exit list(const SnapshotArguments& arguments) {
         }
         std::cout << json_lines(json) << std::endl;
     } else if (listed->snapshots.empty()) {
-        std::cout << "there is no snapshot" << std::endl;
+        std::cout << "no snapshots found" << std::endl;
     } else {
         std::cout << render(listed->snapshots, listed->objects) << std::flush;
     }
@@ -142,15 +142,14 @@ tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const std::string
     }
     if (found != all.rend()) return *found;
     return tl::unexpected(
-        fail(Exit::usage, name.empty()
-                              ? "there is no snapshot"
-                              : name + ": there is no such snapshot; see quorate snapshot list"));
+        fail(Exit::usage, name.empty() ? "no snapshots found"
+                                       : name + ": no such snapshot; see quorate snapshot list"));
 }
 
 Exit print(const std::filesystem::path& file) {
     std::ostream out(unfiltered(std::cout));
     out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush;
-    return out ? Exit::ok : fail(Exit::failed, "the standard output cannot be written");
+    return out ? Exit::ok : fail(Exit::failed, "cannot write to stdout");
 }
 
 Exit get(const SnapshotArguments& arguments) {
@@ -167,10 +166,10 @@ Exit get(const SnapshotArguments& arguments) {
     if (const auto one = chosen(**store, arguments.name); !one) return one.error();
     if (auto found = check_source(source); !found) return fail(Exit::usage, found.error());
     if (parse_utc(arguments.to))
-        return fail(Exit::usage, "--to " + arguments.to +
-                                     ": is a time; --to names the file, and "
-                                     "--at the time");
-    if (present(to)) return fail(Exit::usage, arguments.to + ": exists already");
+        return fail(Exit::usage,
+                    "--to " + arguments.to +
+                        ": looks like a time; use --at for the time and --to for the output file");
+    if (present(to)) return fail(Exit::usage, arguments.to + ": already exists");
     const auto got = fetch(source, to);
     if (!got) return unusable(got.error());
     if (prints) return print(to);
@@ -178,7 +177,7 @@ Exit get(const SnapshotArguments& arguments) {
     for (const auto& path : {file, file.parent_path()})
         if (auto synced = sync(path); !synced) return fail(Exit::failed, synced.error());
     std::cout << got->title << ": written to " << arguments.to
-              << "; to begin a cluster with it: quorate up --from " << arguments.to
+              << "; to create a cluster from it: quorate up --from " << arguments.to
               << "; without Quorate: etcdutl snapshot restore " << arguments.to
               << " (etcdctl up to 3.5)" << std::endl;
     return Exit::ok;
@@ -198,7 +197,7 @@ Exit verify(const SnapshotArguments& arguments) {
     const auto served = host::verify_snapshot(
         **store, *one, {etcd->path, etcd->version, workplace, arguments.private_key});
     if (!served) return unusable(served.error());
-    std::cout << one->name << ": etcd " << to_text(etcd->version) << " restores it and serves "
+    std::cout << one->name << ": etcd " << to_text(etcd->version) << " restored it and served "
               << render_keys(served->keys) << " at revision " << served->revision.value
               << std::endl;
     return Exit::ok;
@@ -213,8 +212,7 @@ Exit erase(const SnapshotArguments& arguments) {
         if (std::none_of(objects->begin(), objects->end(), [&](const store::Object& object) {
                 return object.name == revisions::manifest_object(name);
             }))
-            return fail(Exit::usage,
-                        name + ": there is no such snapshot; see quorate snapshot list");
+            return fail(Exit::usage, name + ": no such snapshot; see quorate snapshot list");
     for (const std::string& name : arguments.names)
         if (auto gone = revisions::delete_snapshot(**store, *objects, name); !gone)
             return fail(Exit::failed, gone.error());
@@ -233,7 +231,7 @@ Exit prune(const SnapshotArguments& arguments) {
     std::cout << render(surplus);
     const std::size_t count = surplus.count();
     if (!arguments.yes) {
-        std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes for that")
+        std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes to delete")
                   << std::endl;
         return Exit::ok;
     }
@@ -264,10 +262,10 @@ Exit check(const SnapshotArguments& arguments) {
                     arguments.store + ": the data read back differs from what was written");
     if (!gone)
         return fail(Exit::failed,
-                    "snapshots can be written and read there, but not deleted, so prune "
+                    "snapshots can be written and read in this store, but not deleted, so prune "
                     "and --keep do not work: " +
                         text_of(gone.error()));
-    std::cout << "snapshots can be written, read and deleted there" << std::endl;
+    std::cout << "snapshots can be written, read and deleted in this store" << std::endl;
     return Exit::ok;
 }
 
@@ -288,14 +286,17 @@ void add_snapshot(const Verb& program) {
     const Verb created = verb.add_verb("create", "takes a snapshot from a serving member");
     created.add_option("store", arguments->store, store_help).required();
     created.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    created.add_option("--endpoint", arguments->endpoint,
-                       "client URL of any etcd to use instead, such as https://db:2379");
+    created.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
     created
-        .add_option("--keys", arguments->keys,
-                    "for --endpoint: a directory with ca.crt, client.crt and client.key, or ca.key")
+        .add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
         .needs("--endpoint");
     created
-        .add_option("--data", arguments->data, "data directory of a stopped member, or D/replica-K")
+        .add_option("--data", arguments->data,
+                    "data directory of a stopped member, or DIR/replica-K")
         .excludes({"--endpoint"});
     created.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
         .needs("--data");
@@ -326,7 +327,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
 
     const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
     got.add_option("name", arguments->name, "snapshot name; default: the newest");
-    got.add_option("--to", arguments->to, "output file; - is stdout").required();
+    got.add_option("--to", arguments->to, "output file, or - for stdout").required();
     got.add_option("--identity", arguments->private_key, identity_help);
     add_moment(got, arguments->moment, "--at");
     runs(got, get, [](const auto& a) {
@@ -348,7 +349,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
     runs(verified, verify, [](const auto& a) { return named("verify", a); });
 
     const Verb deleted = add("delete", "deletes the named snapshots");
-    deleted.add_option("names", arguments->names, "snapshots, as list shows them").required();
+    deleted.add_option("names", arguments->names, "snapshots, as shown by list").required();
     runs(deleted, erase, [](const auto& a) {
         Words words{"delete", a.store};
         words.insert(words.end(), a.names.begin(), a.names.end());
@@ -361,7 +362,8 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
             "--keep", arguments->keep,
             "retention rules, such as last=3,daily=7,weekly=5,monthly=12,within=2d; also: hourly")
         .required();
-    pruned.add_flag("--yes", arguments->yes, "delete them; without it they are only listed");
+    pruned.add_flag("--yes", arguments->yes,
+                    "delete the snapshots; by default they are only listed");
     runs(pruned, prune, [](const auto& a) {
         Words words{"prune", a.store, "--keep", a.keep};
         if (a.yes) words.push_back("--yes");

@@ -28,7 +28,7 @@ Exit own(const local::Layout& layout) {
     if (answers.empty())
         return fail(Exit::unreachable,
                     layout.root().string() +
-                        ": no agent answers; it may have only just started, or be busy");
+                        ": no agent answers; the agents may be busy or still starting");
     std::cout << json_line(answers) << std::endl;
     return Exit::ok;
 }
@@ -76,7 +76,7 @@ void add_status(const Verb& program, Reach reach) {
     arguments->add_cluster(verb, reach);
     if (reach == Reach::locally)
         verb.add_flag("--own", arguments->own,
-                      "the unmerged answers of the agents here, as JSON; asks no other agents");
+                      "print each local agent's own status as JSON, without querying other agents");
     arguments->add_format(verb, kubectl::Formats::machine_and_wide);
     verb.runs([arguments] { return status(*arguments); });
 }

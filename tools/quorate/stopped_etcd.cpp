@@ -29,7 +29,8 @@ Result<void> must_be_stopped(const fs::path& data) {
     if (std::error_code error; fs::is_regular_file(data / "member", error)) return {};
     const auto busy = disk::db_in_use(data);
     if (!busy) return tl::unexpected(busy.error());
-    if (*busy) return refused("is used by a running etcd; stop it, or migrate from its URL", data);
+    if (*busy)
+        return refused("is in use by a running etcd; stop it, or migrate from its URL", data);
     return {};
 }
 
@@ -63,7 +64,7 @@ class StoppedEtcd final : public migration::Source {
     Result<Revision> closed_at() override {
         // etcd writes to its database at every start.
         if (stamps_of({migrated_ / "snap/db"}) != copied_)
-            return refused("was started after the copy; migrate it again", name());
+            return refused("etcd was started after its data was copied; migrate it again", name());
         return newest_;
     }
 
@@ -104,8 +105,10 @@ class StoppedEtcd final : public migration::Source {
             0)
             return sync(data_);
         if (errno != EINVAL) return failed("rename", errno, member_);
-        return refused("its file system cannot swap two names; migrate a copy on a local disk",
-                       data_);
+        return refused(
+            "its file system does not support atomically swapping two paths; migrate a copy on a "
+            "local disk",
+            data_);
     }
 
     const fs::path data_;
@@ -124,7 +127,7 @@ Result<std::unique_ptr<migration::Source>> stopped_etcd(const fs::path& data, co
     // Its agent would take the placeholder for damage.
     if (const auto identity = disk::read_identity({data / ".."}); identity && *identity)
         return refused(
-            "belongs to a cluster of Quorate already; take a snapshot of it, and use quorate up "
+            "already belongs to a Quorate cluster; take a snapshot of it, and use quorate up "
             "--from",
             data);
     if (::access(data.c_str(), W_OK) != 0)

@@ -52,8 +52,9 @@ sigset_t taken_signals() {
 }
 
 std::string how_it_ended(int status) {
-    if (WIFSIGNALED(status)) return std::string("was ended by ") + ::strsignal(WTERMSIG(status));
-    return "exited with " + std::to_string(WEXITSTATUS(status));
+    if (WIFSIGNALED(status))
+        return std::string("was terminated by ") + ::strsignal(WTERMSIG(status));
+    return "exited with code " + std::to_string(WEXITSTATUS(status));
 }
 
 // In the child, between fork and exec: only async-signal-safe calls.
@@ -105,7 +106,7 @@ void Supervisor::read_desired() {
     auto read = local::read_desired(layout_.desired());
     if (!read || !*read) {
         const std::string fault =
-            read ? layout_.desired().string() + " is gone; set it with quorate scale"
+            read ? layout_.desired().string() + " is missing; set it with quorate scale"
                  : text_of(read.error());
         if (fault != desired_fault_) hooks_.print_line(fault);
         desired_fault_ = fault;
@@ -161,7 +162,7 @@ void Supervisor::ended(std::uint32_t ordinal, int status) {
         slot.votes = slot.votes && status != 0;
         slot.created = false;
         slot.backoff = {};
-        hooks_.print_line(name + (status == 0 ? "has ended" : how_it_ended(status)));
+        hooks_.print_line(name + (status == 0 ? "has exited" : how_it_ended(status)));
         return;
     }
     const Clock::duration least = chrono_of(setup_.choices.agent_backoff_min);
@@ -170,7 +171,7 @@ void Supervisor::ended(std::uint32_t ordinal, int status) {
     slot.backoff = fine ? least : std::min(slot.backoff * 2, most);
     slot.restart_at = now + slot.backoff;
     const auto wait = std::chrono::duration_cast<milliseconds>(slot.backoff).count();
-    hooks_.print_line(name + how_it_ended(status) + "; starts again in " + std::to_string(wait) +
+    hooks_.print_line(name + how_it_ended(status) + "; restarting in " + std::to_string(wait) +
                       " ms");
 }
 
@@ -180,7 +181,7 @@ void Supervisor::ask_to_end(std::uint32_t ordinal) {
     slot.votes = wanted() > 0 && is_still_member(layout_, Ordinal{ordinal});
     slot.kill_at = Clock::now() + chrono_of(stops_ > 1 ? Span{} : setup_.choices.grace_period);
     ::kill(slot.pid, SIGTERM);
-    hooks_.print_line("replica " + std::to_string(ordinal) + ": agent is being stopped");
+    hooks_.print_line("replica " + std::to_string(ordinal) + ": stopping the agent");
 }
 
 // An agent that gets SIGTERM before it answers ends at once, and its etcd does not start.
@@ -289,7 +290,7 @@ void Supervisor::kill_overdue() {
         slot.killed = true;
         ::kill(slot.pid, SIGKILL);
         hooks_.print_line("replica " + std::to_string(i) +
-                          ": agent is killed, the grace period is over");
+                          ": killing the agent because the grace period has expired");
     }
 }
 

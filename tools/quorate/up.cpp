@@ -96,8 +96,10 @@ Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>
         if (*setting == "none") setting->clear();
     if (wanted == "none") return {};
     if (!choices.backup_drill.empty() && !choices.backup_encrypt_to.empty())
-        return refused("cannot restore an encrypted backup; set it or backup_encrypt_to to none",
-                       "backup_drill");
+        return refused(
+            "a drill cannot restore an encrypted backup; set backup_drill or backup_encrypt_to to "
+            "none",
+            "backup_drill");
     if (wanted.empty()) return {};
     if (auto store = store::open_store(wanted); !store) return tl::unexpected(store.error());
     const bool is_path = wanted.find("://") == std::string::npos;
@@ -133,7 +135,7 @@ void print_kept_settings(const UpArguments& arguments, const Assignments& assign
             return one.starts_with(start);
         };
         if (std::ranges::none_of(arguments.set, names_it))
-            std::cout << "keeps the earlier --set " << as_word(key + "=" + value) << "; --unset "
+            std::cout << "keeping the earlier --set " << as_word(key + "=" + value) << "; --unset "
                       << key << " removes it" << std::endl;
     }
 }
@@ -166,11 +168,11 @@ Result<host::Choices> choices_of(const Assignments& assigned, const local::Layou
 // Peer URLs and certificates are part of the members' data, so they cannot change.
 Result<void> keep_what_stays(const UpArguments& arguments, const Setup& before, Setup& setup) {
     if (arguments.port_base && *arguments.port_base != before.port_base)
-        return refused("this cluster was made with --port-base " +
-                           std::to_string(before.port_base) + "; use that, or another --dir",
+        return refused("this cluster was created with --port-base " +
+                           std::to_string(before.port_base) + "; use that value, or another --dir",
                        "--port-base " + std::to_string(*arguments.port_base));
     if (arguments.no_tls && before.tls)
-        return refused("this cluster was made with TLS; leave the option out, or use another --dir",
+        return refused("this cluster was created with TLS; omit this option, or use another --dir",
                        "--no-tls");
     setup.port_base = before.port_base;
     setup.tls = before.tls;
@@ -184,8 +186,8 @@ Result<std::optional<Setup>> former_setup(const local::Layout& layout) {
     if (!setup || *setup) return setup;
     const auto known = former_addresses(layout);
     if (!known) return std::optional<Setup>();
-    warn(layout.setup().string() + " is missing; uses the ports that the cluster had, from " +
-         std::to_string(known->port_base) + " on, and the settings in quorate.yaml");
+    warn(layout.setup().string() + " is missing; using the cluster's previous ports, starting at " +
+         std::to_string(known->port_base) + ", and the settings in quorate.yaml");
     Setup found;
     found.tls = known->tls;
     found.port_base = known->port_base;
@@ -222,17 +224,18 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (arguments.from.place.empty()) {
         if (!is_half_begun(plan.layout)) return {};
         if (const auto restore = read_restore_plan(plan.layout))
-            return refused(
-                "its restore was interrupted; repeat it: quorate restore apply --token " +
-                    restore->token + in_dir(plan.layout),
-                plan.layout.root());
+            return refused("a restore was interrupted; repeat it: quorate restore apply --token " +
+                               restore->token + in_dir(plan.layout),
+                           plan.layout.root());
         if (const auto migration = read_migration(plan.layout);
             migration && *migration && is_under_way(**migration))
-            return refused("its migration was interrupted; first run: quorate migrate abort" +
+            return refused("a migration was interrupted; first run: quorate migrate abort" +
                                in_dir(plan.layout),
                            plan.layout.root());
-        return refused("its start from a snapshot was interrupted; repeat it with --from",
-                       plan.layout.root());
+        return refused(
+            "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
+            "--from",
+            plan.layout.root());
     }
     if (plan.desired.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
@@ -304,7 +307,7 @@ Result<local::FileLock> lock(const local::Layout& layout) {
         if (held || (attempt == 19)) return held;
         std::this_thread::sleep_for(std::chrono::milliseconds(25));
     }
-    return refused("is held", layout.up_lock());
+    return refused("is locked by another process", layout.up_lock());
 }
 
 // Also without TLS in etcd, since agents authenticate each other by these certificates.
@@ -344,7 +347,9 @@ void note_pid(const local::FileLock& lock) {
     const std::string text = std::to_string(::getpid()) + "\n";
     if (::ftruncate(lock.descriptor(), 0) != 0 ||
         ::pwrite(lock.descriptor(), text.data(), text.size(), 0) < 0)
-        warn("the pid could not be written to the lock file; quorate down will not find it");
+        warn(
+            "the pid could not be written to the lock file; quorate down will not find this "
+            "process");
 }
 
 void supervise(const Plan& plan, const std::function<void(const std::string&)>& print_line,
@@ -362,7 +367,7 @@ void supervise(const Plan& plan, const std::function<void(const std::string&)>& 
 
 void say_how_to_go_on(const Plan& plan) {
     const std::string dir = in_dir(plan.layout);
-    std::cout << "quorate runs " << plan.desired.replicas
+    std::cout << "quorate is running " << plan.desired.replicas
               << (plan.desired.replicas == 1 ? " replica in " : " replicas in ")
               << plan.layout.root().string() << "\n  quorate wait --for steady" << dir
               << "\n  quorate status" << dir << "\n  . "
@@ -373,7 +378,7 @@ void say_how_to_go_on(const Plan& plan) {
 // The child continues without a terminal; the parent waits until the first agents have started.
 Exit detached(const Plan& plan, const local::FileLock& lock) {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Exit::failed, "cannot make a pipe");
+    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Exit::failed, "cannot create a pipe");
     const pid_t pid = ::fork();
     if (pid < 0) return fail(Exit::failed, "cannot start a process in the background");
     if (pid > 0) {
@@ -381,8 +386,10 @@ Exit detached(const Plan& plan, const local::FileLock& lock) {
         char word = 0;
         const bool started = ::read(ends[0], &word, 1) == 1;
         if (!started)
-            return fail(Exit::failed, "ended before its agents were started; the reason is in " +
-                                          plan.layout.up_log().string());
+            return fail(
+                Exit::failed,
+                "the background process exited before starting the agents; the reason is in " +
+                    plan.layout.up_log().string());
         say_how_to_go_on(plan);
         return Exit::ok;
     }
@@ -406,7 +413,8 @@ Exit detached(const Plan& plan, const local::FileLock& lock) {
             log.append(stamp + line + "\n");
         },
         [&] {
-            if (::write(ends[1], "+", 1) < 0) warn("the command that started this has ended");
+            if (::write(ends[1], "+", 1) < 0)
+                warn("the command that started this background process has exited");
         });
     return Exit::ok;
 }
@@ -429,7 +437,7 @@ Result<void> make_cluster_folder(const local::Layout& layout, std::function<void
     }
     std::filesystem::create_directories(layout.cluster(), error);
     if (error)
-        return refused("cannot be made: " + error.message() + "; choose another with --dir",
+        return refused("cannot be created: " + error.message() + "; choose another with --dir",
                        layout.cluster());
     std::filesystem::permissions(layout.cluster(), std::filesystem::perms::owner_all, error);
     undo = [layout, root_was_there] {
@@ -482,10 +490,10 @@ Exit up(const UpArguments& arguments) {
         }
         if (auto put = volume.put_in_place("interrupted-restore"); !put)
             return fail(Exit::failed, put.error());
-        std::cout << "begins with the content of " << *name << std::endl;
+        std::cout << "starting with the data from " << *name << std::endl;
     }
     if (replicas > 0 && replicas % 2 == 0)
-        warn(std::to_string(replicas) + " replicas survive no more failures than " +
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than " +
              std::to_string(replicas - 1) + "; an odd number is better");
     print_kept_settings(arguments, planned->setup.assigned);
     block_signals();
@@ -501,8 +509,9 @@ void add_up(const Verb& program) {
     verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
         .show_default();
     verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
-    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: from PATH, else bundled");
-    verb.add_option("--port-base", arguments->port_base, "first port of replica 0 (2379)");
+    verb.add_option("--etcd", arguments->etcd,
+                    "etcd binary; default: etcd from PATH, or else the bundled etcd");
+    verb.add_option("--port-base", arguments->port_base, "first port of replica 0; default: 2379");
     verb.add_option("--from", arguments->from.place,
                     "create the cluster from this snapshot store or snapshot file");
     verb.add_option("--snapshot", arguments->from.name,
@@ -517,7 +526,8 @@ void add_up(const Verb& program) {
     verb.add_option("--set", arguments->set,
                     "a setting as KEY=VALUE; repeatable; see docs/reference/settings.md")
         .one_value_each_time();
-    verb.add_option("--unset", arguments->unset, "remove the KEY of an earlier --set; repeatable")
+    verb.add_option("--unset", arguments->unset,
+                    "remove a setting made earlier with --set; repeatable")
         .one_value_each_time();
     verb.runs([arguments] { return up(*arguments); });
 }

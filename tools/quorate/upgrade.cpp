@@ -32,7 +32,7 @@ struct Upgrade {
 Result<void> set_etcd(const local::Layout& layout, const std::function<void(Setup&)>& change) {
     auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
-    if (!*setup) return refused("is gone; run quorate up again", layout.setup());
+    if (!*setup) return refused("is missing; run quorate up again", layout.setup());
     change(**setup);
     return write_setup(layout.setup(), **setup);
 }
@@ -40,7 +40,8 @@ Result<void> set_etcd(const local::Layout& layout, const std::function<void(Setu
 Exit one(const Upgrade& upgrade, Ordinal ordinal) {
     const std::string name = "replica " + std::to_string(ordinal.value);
     auto setup = read_setup(upgrade.layout.setup());
-    if (!setup || !*setup) return fail(Exit::failed, upgrade.layout.setup().string() + " is gone");
+    if (!setup || !*setup)
+        return fail(Exit::failed, upgrade.layout.setup().string() + " no longer exists");
     const std::filesystem::path former = etcd_of(**setup, ordinal);
     const auto runs = [&](const std::filesystem::path& etcd) {
         return set_etcd(upgrade.layout, [&](Setup& to) { to.etcd_of[ordinal.value] = etcd; });
@@ -49,16 +50,17 @@ Exit one(const Upgrade& upgrade, Ordinal ordinal) {
         return fail(Exit::failed, written.error());
     const Outcome outcome = restart(upgrade.layout, ordinal, upgrade.timeout);
     if (outcome.came == Came::serves) {
-        std::cout << name << " serves with etcd " << to_text(upgrade.etcd.version) << std::endl;
+        std::cout << name << " is serving with etcd " << to_text(upgrade.etcd.version) << std::endl;
         return Exit::ok;
     }
     if (auto written = runs(former); !written) return fail(Exit::failed, written.error());
     const Outcome back = restart(upgrade.layout, ordinal, upgrade.timeout);
-    const std::string state = back.came == Came::serves ? "it serves with its former etcd again"
-                                                        : "with its former etcd: " + back.why;
+    const std::string state = back.came == Came::serves
+                                  ? "it is serving with its previous etcd again"
+                                  : "with its previous etcd: " + back.why;
     return fail(outcome.came == Came::parked ? Exit::refused : Exit::timed_out,
-                name + " does not run " + upgrade.etcd.path.string() + ": " + outcome.why + " (" +
-                    state + ")");
+                name + " failed to switch to " + upgrade.etcd.path.string() + ": " + outcome.why +
+                    " (" + state + ")");
 }
 
 // Upgrades the highest replica first, as a StatefulSet does, and waits before each one until the
@@ -106,8 +108,8 @@ Exit upgrade(const UpgradeArguments& arguments) {
     const std::uint32_t replicas = (*desired)->replicas;
     if (arguments.replica && *arguments.replica >= replicas)
         return fail(Exit::usage, "--replica: " + std::to_string(*arguments.replica) +
-                                     " is no replica; " + std::to_string(replicas) +
-                                     " are desired");
+                                     " is out of range; the desired replica count is " +
+                                     std::to_string(replicas));
     const Upgrade upgrade{layout, *etcd, *timeout};
     return arguments.replica ? only(upgrade, replicas, Ordinal{*arguments.replica})
                              : all(upgrade, replicas);
@@ -119,8 +121,8 @@ void add_upgrade(const Verb& program) {
     auto arguments = std::make_shared<UpgradeArguments>();
     const Verb verb =
         program.add_verb("upgrade", "switches to another etcd binary, one replica at a time");
-    verb.add_option("--etcd", arguments->etcd, "the etcd to run from now on").required();
-    verb.add_option("--replica", arguments->replica, "only this replica");
+    verb.add_option("--etcd", arguments->etcd, "etcd binary to switch to").required();
+    verb.add_option("--replica", arguments->replica, "upgrade only this replica");
     verb.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return upgrade(*arguments); });

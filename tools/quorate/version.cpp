@@ -8,8 +8,8 @@ namespace quorate::cli {
 void add_version(const Verb& program) {
     const Verb verb = program.add_verb("version", "prints the version");
     verb.runs([] {
-        std::cout << "quorate " << QUORATE_VERSION << "\netcd from " << to_text(version_floor)
-                  << " on\n";
+        std::cout << "quorate " << QUORATE_VERSION << "\nsupports etcd " << to_text(version_floor)
+                  << " or newer\n";
         return Exit::ok;
     });
 }

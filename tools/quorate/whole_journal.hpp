@@ -15,7 +15,7 @@ class WholeJournal final : public replay::Source {
         if (!oldest) return tl::unexpected(oldest.error());
         if (!*oldest)
             return refused("its first record is " + std::to_string(source.first().value) +
-                               " and the state before it is not there",
+                               " and the state before that record is missing",
                            "journal");
         whole.snapshot_ = replay::Snapshot{(*oldest)->at, (*oldest)->bytes};
         return whole;

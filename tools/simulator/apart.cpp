@@ -116,9 +116,9 @@ int status_of(pid_t pid) {
 
 std::string how_it_ended(int status) {
     if (!WIFSIGNALED(status))
-        return "the life ended its process with status " + std::to_string(WEXITSTATUS(status));
+        return "the simulation process exited with status " + std::to_string(WEXITSTATUS(status));
     const int signal = WTERMSIG(status);
-    return "the life ended its process by signal " + std::to_string(signal) + " (" +
+    return "the simulation process was killed by signal " + std::to_string(signal) + " (" +
            ::strsignal(signal) + ")";
 }
 
@@ -167,9 +167,9 @@ RunVerdict LifeProcess::end() {
     RunVerdict verdict;
     verdict.seed = seed_;
     verdict.ending = pid_ > 0 ? sim::Ending::crashed : sim::Ending::simulator_fault;
-    verdict.what = pid_ > 0 ? how_it_ended(await())
-                            : "no process can be started for a life: " +
-                                  std::generic_category().message(error_);
+    verdict.what =
+        pid_ > 0 ? how_it_ended(await())
+                 : "cannot start a simulation process: " + std::generic_category().message(error_);
     return verdict;
 }
 

@@ -29,8 +29,9 @@ Exit live_migrations(const std::string& range) {
 
 void add_migrations(const Verb& program) {
     auto seeds = std::make_shared<std::string>("1..20000");
-    const Verb verb = program.add_verb("migrations", "migrations from kine, with faults");
-    verb.add_option("--seeds", *seeds, "a range; 7..7 prints each step of seed 7").show_default();
+    const Verb verb = program.add_verb("migrations", "simulates migrations from kine under faults");
+    verb.add_option("--seeds", *seeds, "range of seeds; 7..7 prints each step of seed 7")
+        .show_default();
     verb.runs([seeds] { return live_migrations(*seeds); });
 }
 

@@ -118,9 +118,9 @@ std::string text_of(const SwarmReport& report) {
     for (const sim::OracleCounter& counter : sim::oracle_counters) {
         const std::uint64_t count = report.counts.*counter.place;
         text += "  " + std::to_string(count) + "  " + counter.name;
-        text += count == 0 ? "  <- never: this oracle has proven nothing\n" : "\n";
+        text += count == 0 ? "  <- never exercised, so this check proves nothing\n" : "\n";
     }
-    return text + "  " + std::to_string(report.coverage.cells()) + "  cells met\n";
+    return text + "  " + std::to_string(report.coverage.cells()) + "  cells covered\n";
 }
 
 }  // namespace quorate::cli

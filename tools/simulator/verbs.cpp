@@ -84,14 +84,14 @@ std::optional<sim::RunOptions> options_of(const Asked& asked) {
     if (!asked.etcd.empty()) {
         options.version = simulated(asked.etcd);
         if (!options.version)
-            return no("--etcd: \"" + asked.etcd + "\" is none of 3.4, 3.5, 3.6 and 3.7");
+            return no("--etcd: \"" + asked.etcd + "\" is not 3.4, 3.5, 3.6 or 3.7");
     }
     if (!asked.faults.empty()) {
         std::string unknown;
         const auto faults = sim::parse_faults(asked.faults, unknown);
         if (!faults)
-            return no("--faults: \"" + unknown + "\" is neither a fault nor a family; such as " +
-                      "wipe,network");
+            return no("--faults: \"" + unknown +
+                      "\" is neither a fault nor a fault family; example: " + "wipe,network");
         options.faults = *faults;
     }
     return options;
@@ -151,13 +151,13 @@ Exit shrink(const Asked& asked) {
     return reduced_by([&](const sim::ShrinkOptions& options) {
         const auto shrunk = sim::shrink(*tape, options);
         if (!shrunk)
-            return fail(Exit::usage, "this life does not fail: there is nothing to reduce");
+            return fail(Exit::usage, "this simulation does not fail: there is nothing to reduce");
         const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
         std::cout << (shrunk->verdict.ending == sim::Ending::crashed
                           ? sim::text_of(shrunk->tape, sim::text_of(shrunk->verdict))
                           : sim::as_scenario(shrunk->tape));
         std::cerr << shrunk->tape.episodes.size() << " episodes of " << tape->episodes.size()
-                  << " left, after " << shrunk->lives << " lives in " << took.count() << " s"
+                  << " left, after " << shrunk->lives << " simulations in " << took.count() << " s"
                   << (shrunk->minimal ? "" : "; not minimal: the run limit was reached")
                   << std::endl;
         return Exit::ok;
@@ -203,7 +203,7 @@ std::optional<SwarmReport> run_many(const Asked& asked) {
         options.first = seeds->first;
         options.last = seeds->second;
     } else if (asked.minutes <= 0) {
-        fail(Exit::usage, "say how many: --seeds A..B or --minutes M");
+        fail(Exit::usage, "specify --seeds A..B or --minutes M");
         return std::nullopt;
     }
     // Ctrl-C ends the swarm and keeps what it has found.
@@ -290,8 +290,8 @@ Exit coverage(const Asked& asked) {
     if (!report) return Exit::usage;
     const sim::CoverageReport met = sim::report_of(report->coverage, waived);
     std::cout << (met.never.empty() ? "PASS " : "FAIL ") << report->coverage.cells()
-              << " cells met in " << report->lives << " lives, " << met.never.size()
-              << " never met and not waived\n"
+              << " cells covered in " << report->lives << " simulations, " << met.never.size()
+              << " neither covered nor waived\n"
               << met.text
               << "faults: times requested, times applied and, for lasting faults, times they had "
                  "an effect:\n";
@@ -329,7 +329,7 @@ Exit diff(const Asked& asked) {
     const auto b = a ? life_named(asked, asked.lives.at(1)) : std::nullopt;
     if (!a || !b) return Exit::usage;
     const std::string difference = sim::first_difference(*a, *b);
-    std::cout << (difference.empty() ? "the same life\n" : difference);
+    std::cout << (difference.empty() ? "the simulations are identical\n" : difference);
     return Exit::ok;
 }
 
@@ -358,7 +358,8 @@ std::optional<std::vector<sim::Reference>> references_of(const Asked& asked) {
         references.push_back(std::move(*one));
     }
     if (!references.empty()) return references;
-    fail(Exit::usage, asked.reference + ": no reference is there; name a file or a folder");
+    fail(Exit::usage,
+         asked.reference + ": no reference scenario found; specify a file or a folder");
     return std::nullopt;
 }
 
@@ -373,7 +374,7 @@ std::optional<sim::EnumerateOptions> boundaries_asked(const Asked& asked) {
         std::string known;
         for (const sim::BoundaryFault& one : sim::boundary_faults())
             known += std::string(known.empty() ? "" : ", ") + one.name;
-        fail(Exit::usage, "--faults: \"" + name + "\" is none of " + known);
+        fail(Exit::usage, "--faults: \"" + name + "\" is not one of " + known);
         return std::nullopt;
     }
     return options;
@@ -413,35 +414,42 @@ Exit mutants(const std::string& scenarios) {
 void add_sim_verbs(const Verb& program) {
     auto asked = std::make_shared<Asked>();
     const auto add_life = [&](const Verb& of) {
-        of.add_option("--until", asked->until, "virtual time, such as 300s");
+        of.add_option("--until", asked->until, "simulated time to run for, such as 300s");
         of.add_option("--replicas", asked->replicas,
-                      "number of replicas; default: drawn from the seed")
+                      "number of replicas; default: derived from the seed")
             .in_range(1U, limits::replicas_max);
-        of.add_option("--etcd", asked->etcd, "3.4, 3.5, 3.6 or 3.7; default: drawn from the seed");
+        of.add_option("--etcd", asked->etcd,
+                      "3.4, 3.5, 3.6 or 3.7; default: derived from the seed");
         of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
     };
     const auto add_which = [&](const Verb& of) {
-        of.add_option("--seed", asked->seed, "the same seed gives the same life");
-        of.add_option("--tape", asked->tape, "replay the life in this file").excludes({"--seed"});
+        of.add_option("--seed", asked->seed,
+                      "random seed; the same seed gives the same simulation");
+        of.add_option("--tape", asked->tape, "replay the simulation in this file")
+            .excludes({"--seed"});
         add_life(of);
     };
-    const Verb one = program.add_verb("run", "one life with faults, from a seed or a file");
+    const Verb one =
+        program.add_verb("run", "runs one simulation with faults, from a seed or a file");
     add_which(one);
     one.add_option("--scenario", asked->scenario, "a scenario file with expectations")
         .excludes({"--seed", "--tape"});
     one.add_flag("--rewrite", asked->rewrite, "writes the result into the file")
         .needs("--scenario");
-    one.add_flag("--trace", asked->trace, "the life as lanes, a line for each transition");
-    one.add_flag("--story", asked->story, "every decision in words").excludes({"--trace"});
-    one.add_flag("--check-determinism", asked->twice, "runs it twice; prints the difference")
+    one.add_flag("--trace", asked->trace, "prints a trace in columns, one line per transition");
+    one.add_flag("--story", asked->story, "describes every decision in words")
+        .excludes({"--trace"});
+    one.add_flag("--check-determinism", asked->twice,
+                 "runs the simulation twice and prints any difference")
         .excludes({"--trace", "--story", "--scenario"});
-    one.add_option("--report", asked->report, "writes the life to this file as an HTML page")
+    one.add_option("--report", asked->report, "writes the simulation to this file as an HTML page")
         .excludes({"--trace", "--story", "--rewrite", "--check-determinism"});
     one.runs([asked] { return run(*asked); });
-    const Verb less = program.add_verb("shrink", "reduces a failing life to few faults");
+    const Verb less =
+        program.add_verb("shrink", "reduces a failing simulation to as few faults as possible");
     add_which(less);
     less.runs([asked] { return shrink(*asked); });
-    const Verb many = program.add_verb("swarm", "many lives");
+    const Verb many = program.add_verb("swarm", "runs many simulations");
     many.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000");
     many.add_option("--minutes", asked->minutes, "how long to run");
     many.add_option("--jobs", asked->jobs, "number of parallel simulations")
@@ -451,33 +459,35 @@ void add_sim_verbs(const Verb& program) {
     many.add_option("--failures", asked->bundles, "folder for a report on each failure");
     many.runs([asked] { return swarm(*asked); });
     auto scenarios = std::make_shared<std::string>("scenarios");
-    const Verb mistakes =
-        program.add_verb("mutants", "checks that seeded mistakes are detected (for developers)");
+    const Verb mistakes = program.add_verb(
+        "mutants", "checks that deliberately injected bugs are detected (for developers)");
     mistakes.add_option("--scenarios", *scenarios, "folder of the .scn files")
         .existing_directory()
         .show_default();
     mistakes.runs([scenarios] { return mutants(*scenarios); });
     const Verb cells =
-        program.add_verb("coverage", "reports what simulated lives cover and what they miss");
+        program.add_verb("coverage", "reports what the simulations cover and what they miss");
     cells.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000");
     cells.add_option("--minutes", asked->minutes, "how long to run");
     cells.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
-    cells.add_option("--waivers", asked->waivers, "a file of what cannot be covered");
+    cells.add_option("--waivers", asked->waivers, "file that lists what cannot be covered");
     add_life(cells);
     cells.runs([asked] { return coverage(*asked); });
-    const Verb every =
-        program.add_verb("enumerate", "injects each fault at each command of short lives");
-    every.add_option("--reference", asked->reference, "a file or a folder").show_default();
+    const Verb every = program.add_verb(
+        "enumerate", "runs short reference scenarios, injecting each fault at each command");
+    every.add_option("--reference", asked->reference, "reference scenario, or a folder of them")
+        .show_default();
     every.add_option("--faults", asked->faults,
                      "only these faults, such as agent-dies,answer-lost");
-    every.add_flag("--pairs", asked->pairs, "also a second fault after the first");
-    every.add_flag("--cells", asked->cells, "the outcome of each fault");
+    every.add_flag("--pairs", asked->pairs, "also injects a second fault after the first");
+    every.add_flag("--cells", asked->cells, "prints the outcome of each fault");
     every.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
     every.runs([asked] { return enumerate(*asked); });
-    const Verb why = program.add_verb("explain", "what broke, and what each agent knew");
+    const Verb why =
+        program.add_verb("explain", "shows which guarantee was violated and what each agent knew");
     add_which(why);
     why.runs([asked] { return explain_life(*asked); });
-    const Verb two = program.add_verb("diff", "where two lives begin to differ");
+    const Verb two = program.add_verb("diff", "shows where two simulations diverge");
     two.add_option("LIFE", asked->lives, "two seeds or files").required().values(2);
     two.runs([asked] { return diff(*asked); });
     add_migrations(program);

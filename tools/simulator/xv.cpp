@@ -193,7 +193,7 @@ std::string text_of(const XvResult& result) {
     if (!result.real_only.empty()) return text + " (real only: " + result.real_only + ")";
     if (result.yield > 1)
         text += " (" + std::to_string(result.yield) + " outcomes of the model in " +
-                std::to_string(result.seeds) + " orders of races)";
+                std::to_string(result.seeds) + " event orderings)";
     return text;
 }
 

@@ -39,15 +39,15 @@ Exit run(Asked& asked) {
     for (const std::string& one : asked.files)
         if (!fs::exists(one))
             return fail(Exit::usage, one +
-                                         ": there is no such file; name a scenario, or run it "
-                                         "where scenarios/xv is");
+                                         ": no such file; specify a scenario, or run this from the "
+                                         "directory that contains scenarios/xv");
     options.files = scenario_files(asked.files);
     const auto all = xv::releases_at_hand();
     for (const std::string& wanted : asked.etcd) {
         const xv::Release* release = xv::find_release(all, wanted);
         if (release == nullptr)
             return fail(Exit::usage,
-                        "--etcd " + wanted + " is not here; tools/etcd-versions builds it");
+                        "--etcd " + wanted + " is not installed; tools/etcd-versions builds it");
         options.releases.push_back(*release);
     }
     if (asked.etcd.empty()) options.releases = all;
@@ -74,11 +74,13 @@ void add_xv(const Verb& program) {
         program.add_verb("xv", "runs the same scenarios on real etcd and on its model");
     verb.add_option("files", asked->files, "scenarios or folders of them; default: scenarios/xv");
     verb.add_option("--etcd", asked->etcd,
-                    "a line (3.6: its newest release here) or a release; default: all installed")
+                    "a release, or a minor version such as 3.6 for its newest installed release; "
+                    "default: all installed")
         .one_value_each_time();
     verb.add_flag("--model-only", asked->options.model_only,
-                  "starts no etcd: compares the model with the results in the files");
-    verb.add_flag("--rewrite", asked->options.rewrite, "writes what real etcd did into the files");
+                  "compares the model with the saved results, without starting etcd");
+    verb.add_flag("--rewrite", asked->options.rewrite,
+                  "saves the results from real etcd in the scenario files");
     verb.add_option("--times", asked->options.times, "number of runs on real etcd")
         .in_range(1U, 1000U);
     verb.add_option("--jobs", asked->options.jobs, "number of clusters to run in parallel")

@@ -61,7 +61,7 @@ Result<void> damage_wal(const fs::path& directory, sim::Damage kind) {
     std::vector<Frame> entries;
     std::copy_if(frames.begin(), frames.end(), std::back_inserter(entries),
                  [](const Frame& frame) { return frame.entry; });
-    if (entries.empty()) return refused("there is no entry in it", segment);
+    if (entries.empty()) return refused("contains no entries", segment);
     const auto flip = [&](const Frame& frame) {
         const std::uint64_t at = frame.offset + frame.size / 2 + 8;
         overwrite(segment, at, std::string(1, static_cast<char>(bytes[at] ^ 0x10)));
@@ -89,7 +89,7 @@ Result<void> change_value(const fs::path& db, const std::string& value) {
         overwrite(db, at, std::string(1, static_cast<char>(value[0] ^ 0x01)));
         any = true;
     }
-    if (!any) return refused("the value is not in it", db);
+    if (!any) return refused("does not contain the value", db);
     return {};
 }
 

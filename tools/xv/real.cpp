@@ -77,7 +77,8 @@ class Real final : public sim::xv::Side {
         if (!partitions || !fault().empty()) return;
         proxies_ = std::make_unique<Proxies>();
         for (std::uint8_t o = 0; o < PortRange::members; ++o)
-            if (!proxies_->serve(o, ports_.at(o, 2), ports_.at(o, 1))) fault_ = "a port is taken";
+            if (!proxies_->serve(o, ports_.at(o, 2), ports_.at(o, 1)))
+                fault_ = "a port is already in use";
     }
 
     std::string fault() const { return !fault_.empty() ? fault_ : ports_.fault(); }
@@ -355,7 +356,7 @@ sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& rele
     std::string path = "/tmp/quorate-xv-XXXXXX";
     sim::xv::Played played;
     if (::mkdtemp(path.data()) == nullptr) {
-        played.fault = "no directory could be made in /tmp";
+        played.fault = "cannot create a directory in /tmp";
         return played;
     }
     {
@@ -369,7 +370,7 @@ sim::xv::Played play_real(const sim::xv::Scenario& scenario, const Release& rele
     }
     std::error_code ignored;
     if (!played.fault.empty())
-        played.fault += "; its files stay in " + path;
+        played.fault += "; its files are kept in " + path;
     else if (files == Files::go)
         fs::remove_all(path, ignored);
     else if (on_progress)

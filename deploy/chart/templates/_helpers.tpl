@@ -3,7 +3,7 @@
 {{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters. */}}
 {{- define "quorate.name" -}}
 {{- if gt (len .Release.Name) 52 -}}
-{{- fail (printf "the release name %s has %d characters, but a StatefulSet's name may have 52 at most; choose a shorter one" .Release.Name (len .Release.Name)) -}}
+{{- fail (printf "the release name %s has %d characters, but a StatefulSet's name is limited to 52; choose a shorter one" .Release.Name (len .Release.Name)) -}}
 {{- end -}}
 {{- .Release.Name -}}
 {{- end -}}
@@ -38,7 +38,7 @@ release: {{ .Release.Name }}
 {{- define "quorate.podLabels" -}}
 {{- range $key, $_ := .labels -}}
 {{- if hasKey (fromYaml $.selector) $key -}}
-{{- fail (printf "%s.%s: the chart sets this label itself, since Services find the pods by it; choose another name" $.path $key) -}}
+{{- fail (printf "%s.%s: the chart sets this label itself, because its Services use it to select pods; choose another name" $.path $key) -}}
 {{- end -}}
 {{- end -}}
 {{ .selector }}
@@ -65,7 +65,7 @@ release: {{ .Release.Name }}
     "storage" "controlPlane.statefulSet.persistence.volumeClaim"
     "etcd" "controlPlane.backingStore.etcd.deploy" -}}
 {{- if hasKey $.Values $former -}}
-{{- fail (printf "%s: is now %s; to convert values of vCluster 0.19 or older, run: quorate config convert FILE" $former $now) -}}
+{{- fail (printf "%s: is now %s; to convert values from vCluster 0.19 or older, run: quorate config convert FILE" $former $now) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -82,7 +82,7 @@ release: {{ .Release.Name }}
 {{- else if or (eq $first "") (eq $first "database.embedded") -}}
 {{- fail "controlPlane.backingStore: these values select vCluster's embedded database (SQLite), which Quorate does not run; set only controlPlane.backingStore.etcd.embedded.enabled: true, and etcd will import any SQLite data on the volume" -}}
 {{- else if not (has $first (list "etcd.embedded" "etcd.deploy")) -}}
-{{- fail (printf "controlPlane.backingStore.%s.enabled: another program runs this store, so this chart has nothing to install; set it to false to use Quorate's etcd. That etcd starts empty; to bring the data along, see docs/migration.md#into-kubernetes" $first) -}}
+{{- fail (printf "controlPlane.backingStore.%s.enabled: another program runs this store, so this chart has nothing to install; set it to false to use Quorate's etcd. That etcd starts empty; to migrate your data, see docs/migration.md#into-kubernetes" $first) -}}
 {{- end -}}
 {{- $first -}}
 {{- end -}}
@@ -115,7 +115,7 @@ release: {{ .Release.Name }}
 {{- $founded := has $record.stage (list "forming" "formed") -}}
 {{- if eq (include "quorate.store" .) "etcd.deploy" -}}
 {{- if $founded -}}
-{{- fail (printf "controlPlane.backingStore.etcd.deploy.enabled: the data of this release is in the embedded etcd, and the deployed one would not have it; leave controlPlane.backingStore.etcd.embedded.enabled: true, or delete that data first: docs/kubernetes/operate.md#remove") -}}
+{{- fail (printf "controlPlane.backingStore.etcd.deploy.enabled: the data of this release is in the embedded etcd and would not be copied to the deployed etcd; keep controlPlane.backingStore.etcd.embedded.enabled: true, or delete that data first: docs/kubernetes/operate.md#remove") -}}
 {{- end -}}
 {{- else if not (or $founded (include "quorate.migrates" .) .Values.quorate.deployedEtcd.abandoned) -}}
 {{- if or (lookup "apps/v1" "StatefulSet" $space (printf "%s-etcd" $name)) (lookup "v1" "PersistentVolumeClaim" $space (printf "data-%s-etcd-0" $name)) -}}
@@ -131,7 +131,7 @@ release: {{ .Release.Name }}
 {{- if kindIs "invalid" $given -}}
 {{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.name" .)).spec -}}
 {{- if ne (int .replicas) 1 -}}
-{{- fail (printf "controlPlane.statefulSet.highAvailability.replicas: not set, so this upgrade would scale etcd from %[1]d replicas to 1; keep your earlier values with --reuse-values or --values FILE, and if they lack the count, add --set controlPlane.statefulSet.highAvailability.replicas=%[1]d" (int .replicas)) -}}
+{{- fail (printf "controlPlane.statefulSet.highAvailability.replicas: not set, so this upgrade would scale etcd from %[1]d replicas to 1; keep your earlier values with --reuse-values or --values FILE, and if they do not set the replica count, add --set controlPlane.statefulSet.highAvailability.replicas=%[1]d" (int .replicas)) -}}
 {{- end -}}
 {{- end -}}
 {{- $given = 1 -}}

@@ -1,12 +1,12 @@
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.admissionPolicy.enabled }}
 {{- if not (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
-{{- fail (printf "quorate.admissionPolicy.enabled: true needs Kubernetes 1.30, and this is %s; set it to false" .Capabilities.KubeVersion.Version) }}
+{{- fail (printf "quorate.admissionPolicy.enabled: true needs Kubernetes 1.30 or later, but this cluster runs %s; set it to false" .Capabilities.KubeVersion.Version) }}
 {{- end }}
 {{- $name := include "quorate.name" . }}
 {{- $policy := printf "quorate.%s.%s" .Release.Namespace $name }}
 {{- $agents := printf "system:serviceaccount:%s:%s" .Release.Namespace $name }}
-# Any account with the right to write ConfigMaps and Leases in this namespace, such as that of an operator that
-# elects its leader by one, could otherwise change the cluster record and take authority over the members.
+# Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
+# uses leader election) could change the cluster record and take control of the membership.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -34,11 +34,11 @@ spec:
     - name: not-the-agents
       expression: request.userInfo.username != '{{ $agents }}'
   validations:
-    # A person deletes both to begin anew, and Kubernetes' own controllers empty a namespace that is deleted.
+    # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
     - expression: >-
         request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
         request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
-      message: only the agents of {{ .Release.Namespace }}/{{ $name }} write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
+      message: only the agents of {{ .Release.Namespace }}/{{ $name }} may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

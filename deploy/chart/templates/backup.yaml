@@ -111,14 +111,14 @@ volumes:
 {{- fail "quorate.backup.store: backups need a destination; set s3://bucket/prefix, or file:///backup with quorate.backup.volumeClaim" }}
 {{- end }}
 {{- if and (hasPrefix "file://" $backup.store) (not $backup.volumeClaim) }}
-{{- fail "quorate.backup.volumeClaim: a file:// store needs a claim, which is mounted at /backup" }}
+{{- fail "quorate.backup.volumeClaim: a file:// store needs a claim to mount at /backup; set this to the name of a PersistentVolumeClaim" }}
 {{- end }}
 {{- if and $backup.drill (or $backup.encryptTo (not $backup.continuous)) }}
-{{- fail "quorate.backup.drill: needs continuous: true, and cannot restore an encrypted backup; leave drill or encryptTo out" }}
+{{- fail "quorate.backup.drill: needs continuous: true and an unencrypted backup (no encryptTo); change those values, or remove drill" }}
 {{- end }}
 {{- if $backup.schedule }}
 ---
-# A missed run is made up for once, and runs never overlap.
+# After missed runs, one catch-up run starts; runs never overlap.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

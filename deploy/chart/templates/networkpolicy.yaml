@@ -39,7 +39,7 @@ spec:
             matchLabels:
               {{- $own | nindent 14 }}
     {{- if and (not $embedded) (include "quorate.migrates" $) }}
-    # The embedded etcd, which takes over the content.
+    # The embedded etcd, which copies the data during a migration.
     - ports: [{port: 2379}]
       from:
         - podSelector:
@@ -72,7 +72,7 @@ spec:
     {{- end }}
   {{- with $rules.egress }}
   egress:
-    # What every pod needs: DNS, the others, and the API server, whose address a policy cannot name.
+    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
     - to:
         - podSelector:

@@ -17,7 +17,7 @@ metadata:
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 rules:
-  # How many replicas are wanted, and under which policy.
+  # The desired replica count and the pod management policy.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ $name }}]
@@ -30,7 +30,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Authority over the membership.
+  # The Lease that lets one agent at a time change the membership.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [{{ $name }}-authority]
@@ -50,7 +50,7 @@ rules:
       - {{ $name }}-{{ $ordinal }}
       {{- end }}
     verbs: [patch]
-  # The authority that signs etcd's certificates.
+  # The CA that signs etcd's certificates.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-etcd-certs]

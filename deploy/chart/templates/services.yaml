@@ -28,7 +28,7 @@ spec:
       port: 2382
       targetPort: agent
 ---
-# For clients: only replicas that serve.
+# For clients: routes only to ready replicas.
 apiVersion: v1
 kind: Service
 metadata:

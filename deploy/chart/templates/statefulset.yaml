@@ -56,7 +56,7 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      # The account's token is for the agent's container alone, which mounts it below.
+      # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: {{ $set.enableServiceLinks }}
       # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.

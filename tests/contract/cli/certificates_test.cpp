@@ -49,7 +49,7 @@ TEST_F(CertificateVerbs, TheListSaysWhatThereIsAndWhatClientsNeed) {
     make(0);
     const Ran listed = quorate({"list"});
     EXPECT_EQ(listed.status, 0) << listed.err;
-    for (const char* part : {"FILE", "peer.crt", "etcd, for its clients and members",
+    for (const char* part : {"FILE", "peer.crt", "etcd server and peer connections",
                              "quorate client", "clients need "})
         EXPECT_THAT(listed.out, HasSubstr(part));
     const Ran json = quorate({"list", "--output", "json"});
@@ -63,7 +63,7 @@ TEST_F(CertificateVerbs, AnAuthorityIsReplacedInOneStepOrInTwo) {
     const Ran prepared = quorate({"rotate", "--authority"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
     EXPECT_THAT(prepared.out, HasSubstr("quorate certificates rotate --authority --finish --dir "));
-    EXPECT_THAT(quorate({"list"}).out, HasSubstr("clients that use copies now need"));
+    EXPECT_THAT(quorate({"list"}).out, HasSubstr("copies of the certificates now need"));
     EXPECT_THAT(test::text_of(pki / "ca.crt"), HasSubstr("-----END CERTIFICATE-----\n-----BEGIN"));
     EXPECT_EQ(quorate({"rotate", "--authority", "--finish"}).status, 0);
     const std::string second = authority();
@@ -88,7 +88,7 @@ TEST_F(CertificateVerbs, WhatCannotBeDoneIsSaidInOneLine) {
     EXPECT_EQ(quorate({"rotate", "--finish"}).status, usage);
     const Ran none = quorate({"rotate", "--authority"});
     EXPECT_NE(none.status, 0);
-    EXPECT_THAT(none.err, HasSubstr("quorate up makes them"));
+    EXPECT_THAT(none.err, HasSubstr("quorate up creates them"));
     fs::remove_all(dir / "cluster");
     EXPECT_EQ(quorate({"list"}).status, usage);
 }

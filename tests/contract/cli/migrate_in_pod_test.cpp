@@ -271,7 +271,7 @@ TEST_F(FromDeployedEtcd, HasEveryWriteThatWasAcknowledged) {
         etcd::test::must(left.disarm(alarm.member, alarm.kind, etcd::test::patience));
     for (const auto& again : {pod.start(deployed()), check_migrated({pod.volume}, deployed())}) {
         ASSERT_FALSE(again);
-        EXPECT_THAT(again.error().what, HasSubstr("takes writes again"));
+        EXPECT_THAT(again.error().what, HasSubstr("accepting writes again"));
     }
 }
 

@@ -77,9 +77,8 @@ TEST_F(Pod, ThatWaitsForTheApiServerEndsAtOnceWhenAsked) {
     for (const int number : {SIGTERM, SIGINT}) {
         const fs::path log = root / ("log-" + std::to_string(number));
         Process outer(in_container(quorate({"--config", config()})), log);
-        ASSERT_TRUE(eventually([&] {
-            return text_of(log).find("asking again") != std::string::npos;
-        })) << text_of(log);
+        ASSERT_TRUE(eventually([&] { return text_of(log).find("retrying") != std::string::npos; }))
+            << text_of(log);
         const pid_t first = child_of(outer.pid());
         ASSERT_GT(first, 0);
         ::kill(first, number);
@@ -105,7 +104,7 @@ TEST_F(Pod, SignalsForAControlPlaneEndNothing) {
     if (!namespaces_can_be_made()) GTEST_SKIP() << "namespaces cannot be made here";
     const fs::path log = root / "log";
     Process outer(in_container(quorate({"--config", config()})), log);
-    const auto asked = [&] { return text_of(log).find("asking again") != std::string::npos; };
+    const auto asked = [&] { return text_of(log).find("retrying") != std::string::npos; };
     EXPECT_TRUE(eventually(asked)) << text_of(log);
     const pid_t first = child_of(outer.pid());
     for (const int number : {SIGHUP, SIGUSR1, SIGUSR2})
@@ -119,9 +118,9 @@ TEST_F(Pod, ACommandInTheFileAndOnTheCommandLineIsRefused) {
     const Ran ran = run(quorate(
         {"--config", config("quorate: {controlPlane: {command: [/bin/true]}}\n"), "--", "true"}));
     EXPECT_EQ(ran.status, usage);
-    EXPECT_NE(
-        ran.err.find("quorate.controlPlane.command: another command follows --; leave out one"),
-        std::string::npos)
+    EXPECT_NE(ran.err.find("quorate.controlPlane.command: a command is also given after --; remove "
+                           "one of the two"),
+              std::string::npos)
         << ran.err;
 }
 

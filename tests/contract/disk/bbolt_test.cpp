@@ -83,7 +83,7 @@ TEST(ForeignDb, WithBucketsInBucketsIsDamaged) {
     std::string bucket = inline_bucket(leaf({{0, "a", "1"}}));
     for (int depth = 0; depth < 3; ++depth)
         bucket = inline_bucket(leaf({{of_bucket, "a", bucket}, {of_bucket, "b", bucket}}));
-    EXPECT_NE(refusal_of(leaf({{of_bucket, "key", bucket}})).find("a bucket in a bucket"),
+    EXPECT_NE(refusal_of(leaf({{of_bucket, "key", bucket}})).find("a nested bucket"),
               std::string::npos);
 }
 

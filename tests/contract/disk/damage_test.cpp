@@ -177,7 +177,7 @@ TEST_F(Damage, ImpossibleLengthWithinTheWalIsUnreadable) {
     const fs::path segment = segments_of(volume).front();
     const auto frames = frames_of(segment);
     flip_bit(segment, frames[frames.size() / 2].offset + 4);
-    EXPECT_THAT(report_on(volume).fault, HasSubstr("impossible length"));
+    EXPECT_THAT(report_on(volume).fault, HasSubstr("invalid length"));
 }
 
 TEST_F(Damage, WalCutWithinTheLastEntryIsWholeWithALowerIndex) {
@@ -262,7 +262,7 @@ TEST_F(Damage, AllSnapFilesGoneIsUnreadable) {
     }
     const DiskReport report = report_on(volume);
     EXPECT_EQ(report.shape, DiskShape::unreadable);
-    EXPECT_THAT(report.fault, HasSubstr("no .snap file backs it"));
+    EXPECT_THAT(report.fault, HasSubstr("no matching .snap file"));
 }
 
 TEST_F(Damage, DbOlderThanTheSnapshotIsUnreadableWithoutItsSnapDb) {
@@ -309,7 +309,7 @@ TEST_F(Damage, RestoreCutShortIsNotExplainedByItsWal) {
     for (const auto& entry : fs::directory_iterator(snap_of(volume))) {
         if (entry.path().extension() == ".snap") fs::remove(entry.path());
     }
-    EXPECT_THAT(report_on(volume).fault, HasSubstr("no .snap file backs it"));
+    EXPECT_THAT(report_on(volume).fault, HasSubstr("no matching .snap file"));
 
     const fs::path segment = segments_of(volume).front();
     const auto frames = frames_of(segment);
@@ -317,7 +317,7 @@ TEST_F(Damage, RestoreCutShortIsNotExplainedByItsWal) {
     cut(segment, frames.back().offset);
     const DiskReport report = report_on(volume);
     EXPECT_EQ(report.shape, DiskShape::unreadable);
-    EXPECT_THAT(report.fault, HasSubstr("members that join would stay empty"));
+    EXPECT_THAT(report.fault, HasSubstr("new members would not receive the data"));
 }
 
 // A WAL of more than one segment takes 64 MB of writes.
@@ -367,7 +367,7 @@ TEST_F(DamagedSegments, FirstCutWithinARecordIsNoTornTail) {
     cut(segments_[0], frames_of(segments_[0]).back().offset + 20);
     const DiskReport report = report_on(volume_);
     EXPECT_EQ(report.shape, DiskShape::unreadable);
-    EXPECT_THAT(report.fault, HasSubstr("cut short"));
+    EXPECT_THAT(report.fault, HasSubstr("truncated"));
 }
 
 TEST_F(DamagedSegments, FirstMissingLeavesALogThatBeginsTooLate) {

@@ -162,7 +162,7 @@ TEST_F(Wal, TornSegmentBeforeTheLastIsRefused) {
     entry(1, 1);
     write_bytes(path_, bytes_.substr(0, bytes_.size() - 5));
     begin(1);
-    EXPECT_THAT(fault(), HasSubstr("cut short"));
+    EXPECT_THAT(fault(), HasSubstr("truncated"));
 }
 
 TEST_F(Wal, RecordOfUnknownTypeIsRefused) {

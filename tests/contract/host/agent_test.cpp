@@ -149,7 +149,7 @@ TEST_F(AgentTest, EtcdIsNotTouchedWhenAControlPlaneEndsByItself) {
         ASSERT_TRUE(eventually([&] { return control_plane_pid() != pid; }));
     }
     EXPECT_EQ(etcd_pid(), before);
-    EXPECT_NE(log().find("control plane: ended by itself, signal 9; started again in"),
+    EXPECT_NE(log().find("control plane: exited unexpectedly, signal 9; restarting in"),
               std::string::npos);
     EXPECT_NE(metrics().find("quorate_control_plane_exits{replica=\"0\"} 2"), std::string::npos)
         << metrics();
@@ -172,7 +172,8 @@ TEST_F(AgentTest, AControlPlaneIsLeftAloneWhenEtcdEnds) {
 TEST_F(AgentTest, IsReadyOnlyWhileItsControlPlaneRuns) {
     start("[ -e $OUT.may ] || exit 3\n" + std::string(writes_to_etcd));
     ASSERT_TRUE(eventually([&] {
-        return ready().find("etcd is ready, the control plane does not run") != std::string::npos;
+        return ready().find("etcd is ready, but the control plane is not running") !=
+               std::string::npos;
     })) << log();
     EXPECT_NE(ready().find(" 503 "), std::string::npos);
     std::ignore = ::close(::open((out().string() + ".may").c_str(), O_CREAT | O_WRONLY, 0600));

@@ -36,7 +36,7 @@ TEST_F(OutOfMemory, WithCgroupV2TheLowestLimitAboveCounts) {
     write("sys/fs/cgroup/a/b/memory.max", "209715200");
     write("sys/fs/cgroup/a/memory.max", "1073741824");
     EXPECT_EQ(group().oom_kills(), 3U);
-    EXPECT_THAT(in_a_pod(), testing::HasSubstr("may use 200 MiB"));
+    EXPECT_THAT(in_a_pod(), testing::HasSubstr("is limited to 200 MiB"));
     write("sys/fs/cgroup/a/b/memory.peak", "209715200");
     EXPECT_THAT(in_a_pod(), testing::ContainsRegex("used 200 of 200 MiB.*limits.memory=400Mi"));
 }
@@ -47,7 +47,7 @@ TEST_F(OutOfMemory, FarBelowTheLimitOfAV1ContainerTheMachineIsTheCause) {
     write("sys/fs/cgroup/memory/memory.limit_in_bytes", "1073741824");
     write("sys/fs/cgroup/memory/memory.max_usage_in_bytes", "209715200");
     EXPECT_EQ(group().oom_kills(), 2U);
-    EXPECT_THAT(in_a_pod(), testing::ContainsRegex("machine had none left.*requests.memory"));
+    EXPECT_THAT(in_a_pod(), testing::ContainsRegex("machine ran out of memory.*requests.memory"));
 }
 
 TEST(Crashes, AtAnyPaceAreALoopFromTheThirdUntilTheyStop) {

@@ -68,7 +68,7 @@ TEST(Conditions, ALearnerIsNoMemberYet) {
     seen.extras.latest[1].serves = false;
     seen.extras.latest[1].learner = true;
     EXPECT_EQ(seen["Member"],
-              member(Status::no, "Learner", "a learner that catches up with the leader"));
+              member(Status::no, "Learner", "a learner that is catching up with the leader"));
 }
 
 // The same as in /readyz.
@@ -85,8 +85,9 @@ TEST(Conditions, OneThatIsParkedSaysWhyAndTheNextStep) {
     seen.state.replica.phase = ReplicaPhase::parked;
     seen.state.replica.reason = "a foreign volume";
     seen.state.replica.next_step = "give it its own";
-    EXPECT_EQ(seen["Member"],
-              member(Status::no, "Parked", "a foreign volume; next step: give it its own"));
+    EXPECT_EQ(seen["Member"], member(Status::no, "Parked",
+                                     "replica 1: a foreign volume; Quorate: waits for a person; "
+                                     "next step: give it its own"));
 }
 
 TEST(Conditions, OneWhoseVolumeAnswersNoReadsSaysSo) {
@@ -126,13 +127,13 @@ TEST(Conditions, AQuorumThatIsNotFoundWithoutDnsIsNotToBeGivenUp) {
         seen.extras.latest[other].unresolved = true;
     }
     EXPECT_EQ(seen["Quorum"].message,
-              "1 of 3 voters answers; next step: fix DNS first: replica 1 cannot look up q-0, q-2");
+              "1 of 3 voters answers; next step: fix DNS first: replica 1 cannot resolve q-0, q-2");
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "run: quorate recover plan";
     EXPECT_EQ(seen["Quorum"].message,
               "cluster: no serving member can be reached; Quorate: waits for a person; next step: "
-              "fix DNS first: replica 1 cannot look up q-0, q-2");
+              "fix DNS first: replica 1 cannot resolve q-0, q-2");
 }
 
 TEST(Conditions, OneOnItsWaySaysItsLastStepAsExplainDoes) {
@@ -215,9 +216,9 @@ TEST(Conditions, AControlPlaneHasOneWhereItIsWanted) {
     seen.extras.control_plane = {false, 7, 0, ""};
     EXPECT_EQ(seen["ControlPlane"],
               control_plane(Status::no, "Stopping", "is stopped before etcd is"));
-    seen.extras.control_plane = {false, 0, 2, "ended by itself, signal 9"};
+    seen.extras.control_plane = {false, 0, 2, "exited unexpectedly, signal 9"};
     EXPECT_EQ(seen["ControlPlane"],
-              control_plane(Status::no, "Exited", "ended by itself, signal 9"));
+              control_plane(Status::no, "Exited", "exited unexpectedly, signal 9"));
 }
 
 }  // namespace

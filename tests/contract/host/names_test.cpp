@@ -101,7 +101,7 @@ TEST(LookUp, ThatThereIsNoSuchNameIsAnAnswer) {
     EXPECT_EQ(look_up("q-1.example.", Wanted::an_answer).lookup, Lookup::answered);
     const LookedUp address = look_up("q-1.example.", Wanted::an_address);
     EXPECT_EQ(address.lookup, Lookup::no_answer);
-    EXPECT_EQ(address.why, "there is no such name");
+    EXPECT_EQ(address.why, "the name does not exist");
 }
 
 TEST(LookUp, AServerThatHasFailedItselfIsNone) {
@@ -171,7 +171,7 @@ class UnaskedReplica : public testing::Test {
                  [this](std::string line) { warnings_.push_back(std::move(line)); },
                  [this](const std::string& host, Wanted wanted) {
                      EXPECT_EQ(wanted == Wanted::an_address, host == own_host);
-                     if (host == own_host) return LookedUp{dns_of_own_, "there is no such name"};
+                     if (host == own_host) return LookedUp{dns_of_own_, "the name does not exist"};
                      ++asked_;
                      return LookedUp{dns_, "no answer"};
                  }};
@@ -193,8 +193,8 @@ TEST_F(UnaskedReplica, IsNotReportedAsASilentOne) {
     EXPECT_TRUE(posted_.front().status.unresolved);
     EXPECT_EQ(warnings_,
               std::vector<std::string>{
-                  "localhost does not resolve: no answer; its replica is waited for and not "
-                  "judged until DNS of the cluster answers again"})
+                  "localhost does not resolve: no answer; the agent waits for cluster DNS to "
+                  "recover and does not treat that replica as failed"})
         << "once";
     dns_ = Lookup::answered;
     until([this] { return !posted_.back().status.unresolved; });
@@ -209,11 +209,12 @@ TEST_F(UnaskedReplica, IsOneWithoutANameWhereThisOneHasNoneEither) {
     prober_.probe({Ordinal{1}});
     until([this] { return !posted_.empty(); });
     EXPECT_TRUE(posted_.front().status.unresolved);
-    EXPECT_EQ(warnings_,
-              std::vector<std::string>{
-                  "localhost does not resolve: nor does this replica, replica-0.here (there is no "
-                  "such name), as without the headless Service; its replica is waited for and not "
-                  "judged until DNS of the cluster answers again"});
+    EXPECT_EQ(
+        warnings_,
+        std::vector<std::string>{
+            "localhost does not resolve: neither does this replica's own name, replica-0.here (the "
+            "name does not exist), so the headless Service may be missing; the agent waits for "
+            "cluster DNS to recover and does not treat that replica as failed"});
     dns_of_own_ = Lookup::answered;
     until([this] { return !posted_.back().status.unresolved; });
     EXPECT_FALSE(posted_.back().status.answers) << "it alone has no name: it is gone";

@@ -92,9 +92,9 @@ class OutboxChecks : public testing::Test {
 TEST_F(OutboxChecks, NoMemberIsRemovedForANumberThatIsDesiredNoMore) {
     desire(one);
     const RemoveMember remove{Ordinal{0}, MemberId{7}, acquire()};
-    EXPECT_EQ("other replicas are desired now", refused(carry(remove)));
+    EXPECT_EQ("the desired replica count has changed", refused(carry(remove)));
     assumed_ = one;
-    EXPECT_NE("other replicas are desired now", refused(carry(remove)));
+    EXPECT_NE("the desired replica count has changed", refused(carry(remove)));
 }
 
 TEST_F(OutboxChecks, NothingIsOrderedToBeRebuiltForANumberThatIsDesiredNoMore) {
@@ -102,7 +102,7 @@ TEST_F(OutboxChecks, NothingIsOrderedToBeRebuiltForANumberThatIsDesiredNoMore) {
     WriteRecord write;
     write.record.revision = RecordRevision{1};
     write.record.rebuild = Rebuild{Ordinal{0}, {Term{1}, LogIndex{2}}, LogIndex{3}, "token"};
-    EXPECT_EQ("other replicas are desired now", refused(carry(write)));
+    EXPECT_EQ("the desired replica count has changed", refused(carry(write)));
     EXPECT_EQ(std::nullopt, record());
     assumed_ = one;
     EXPECT_EQ("", refused(carry(write)));
@@ -114,14 +114,15 @@ TEST_F(OutboxChecks, WithoutAuthorityNoMemberIsRemoved) {
     desire(three);
     const Fence fence = acquire();
     const RemoveMember stale{Ordinal{0}, MemberId{7}, Fence{fence.value + 1}};
-    EXPECT_EQ("authority is no longer held", refused(carry(stale)));
+    EXPECT_EQ("this agent no longer holds the membership lease", refused(carry(stale)));
 }
 
 TEST_F(OutboxChecks, WhatWasSleptThroughIsNotCarriedOutAnyMore) {
     desire(three);
     const Fence fence = acquire();
     settings_.policy.command_deadline = Span{};  // the deadline passes before a worker runs it
-    EXPECT_EQ("its time has passed", refused(carry(RemoveMember{Ordinal{0}, MemberId{7}, fence})));
+    EXPECT_EQ("the command's deadline has passed",
+              refused(carry(RemoveMember{Ordinal{0}, MemberId{7}, fence})));
 }
 
 }  // namespace

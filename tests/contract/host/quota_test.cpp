@@ -52,8 +52,9 @@ TEST(Quota, ThatWasNamedIsKept) {
 TEST(Quota, ThatWasNamedAndDoesNotFitIsReportedWithWhatDoes) {
     const std::string warning = quota_for(gib(5), {flag(gib(4))}).warning;
     EXPECT_THAT(warning, HasSubstr(flag(gib(4)) + " is too large"));
-    EXPECT_THAT(warning, HasSubstr("8704 MiB, and the volume has 5120 MiB"));
-    EXPECT_THAT(warning, HasSubstr("name " + std::to_string(mib(2304).value) + " at most"));
+    EXPECT_THAT(warning, HasSubstr("8704 MiB, but the volume has 5120 MiB"));
+    EXPECT_THAT(warning,
+                HasSubstr("set the quota to " + std::to_string(mib(2304).value) + " at most"));
     EXPECT_THAT(warning, HasSubstr("persistence.volumeClaim.size"));
 }
 
@@ -69,7 +70,7 @@ TEST(Quota, IsReadTheWayEtcdReadsIt) {
 TEST(Quota, OfAVolumeThatIsTooSmallForAnyIsReported) {
     const QuotaChoice choice = quota_for(mib(100), {});
     EXPECT_THAT(choice.arguments, ElementsAre(flag(mib(64))));
-    EXPECT_THAT(choice.warning, HasSubstr("too small for any quota; give it a larger volume"));
+    EXPECT_THAT(choice.warning, HasSubstr("too small for any quota; use a larger volume"));
 }
 
 TEST(SizeOfVolume, IsThatOfItsFileSystem) {

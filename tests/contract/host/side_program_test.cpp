@@ -96,10 +96,10 @@ TEST_F(ControlPlaneTest, ThatEndedByItselfIsStartedAgainReportedAndCounted) {
     start(shell("echo $$ >> $OUT; exit 3"));
     ASSERT_TRUE(await_words(3));
     EXPECT_GE(control_plane->exits(), 2U);
-    EXPECT_NE(lines.find("control plane: ended by itself, exit status 3; started again in"),
+    EXPECT_NE(lines.find("control plane: exited unexpectedly, exit status 3; restarting in"),
               std::string::npos)
         << lines;
-    EXPECT_EQ(control_plane->report().last_exit, "ended by itself, exit status 3");
+    EXPECT_EQ(control_plane->report().last_exit, "exited unexpectedly, exit status 3");
 }
 
 TEST_F(ControlPlaneTest, ThatEndedWhileEtcdIsAwayWaitsForIt) {

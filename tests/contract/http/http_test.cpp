@@ -114,7 +114,7 @@ TEST_F(Served, AnotherStatusIsNoBody) {
     const auto body = get(at("/readyz"), patience);
     ASSERT_FALSE(body);
     EXPECT_EQ(body.error().kind, FailureKind::unavailable);
-    EXPECT_EQ(body.error().what, "answers 503");
+    EXPECT_EQ(body.error().what, "returned HTTP 503");
     EXPECT_THAT(body.error().where, HasSubstr("127.0.0.1:"));
 }
 
@@ -122,7 +122,7 @@ TEST_F(Served, AnAnswerLongerThanAnyStatusIsRefused) {
     serve([](std::string_view) { return Page{200, std::string(2'000'000, 'x')}; });
     const auto body = get(at("/"), patience);
     ASSERT_FALSE(body);
-    EXPECT_THAT(body.error().what, HasSubstr("more than 1 MiB"));
+    EXPECT_THAT(body.error().what, HasSubstr("larger than 1 MiB"));
 }
 
 // Clients that connect from some addresses of this machine, begin a request, and do not go on.
@@ -237,14 +237,14 @@ TEST(Client, AServerThatIsSilentIsGivenUpAtTheDeadline) {
     const Crooked server("");
     const auto body = get(server.page(), little);
     ASSERT_FALSE(body);
-    EXPECT_EQ(body.error().what, "does not answer in time");
+    EXPECT_EQ(body.error().what, "the request timed out");
 }
 
 TEST(Client, AnAnswerThatStopsHalfWayIsGivenUpAtTheDeadline) {
     const Crooked server("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
     const auto body = get(server.page(), little);
     ASSERT_FALSE(body);
-    EXPECT_EQ(body.error().what, "does not answer in time");
+    EXPECT_EQ(body.error().what, "the request timed out");
 }
 
 // The limit also applies to answers without a length.
@@ -252,7 +252,7 @@ TEST(Client, AnAnswerWithoutEndIsRefused) {
     const Crooked server("HTTP/1.1 200 OK\r\n\r\n" + std::string(2'000'000, 'x'));
     const auto body = get(server.page(), patience);
     ASSERT_FALSE(body);
-    EXPECT_THAT(body.error().what, HasSubstr("more than 1 MiB"));
+    EXPECT_THAT(body.error().what, HasSubstr("larger than 1 MiB"));
 }
 
 // For example, the TLS port of another program.

@@ -40,7 +40,7 @@ void expect_done(const std::string& user, const Words& words) {
 }
 
 bool is_refused(const std::string& user, const Words& words) {
-    return kubectl(user, words).err.find("only the agents of ns/q write this object") !=
+    return kubectl(user, words).err.find("only the agents of ns/q may write this object") !=
            std::string::npos;
 }
 

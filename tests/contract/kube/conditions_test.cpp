@@ -202,7 +202,7 @@ TEST_F(ConditionsOfAPod, AMissingRightIsNamedOnce) {
     const std::string said = testing::internal::GetCapturedStderr();
     EXPECT_THAT(said, HasSubstr("cannot patch resource \"pods/status\""));
     EXPECT_THAT(said, HasSubstr("templates/rbac.yaml"));
-    EXPECT_EQ(said.find("are not set"), said.rfind("are not set"));
+    EXPECT_EQ(said.find("cannot set the conditions"), said.rfind("cannot set the conditions"));
 }
 
 TEST_F(ConditionsOfAPod, TheAgentDoesNotWaitForAServerThatHangs) {

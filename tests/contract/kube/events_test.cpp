@@ -123,7 +123,7 @@ TEST_F(EventsOfAPod, AMissingRightLeavesThemOutAndNamesItOnce) {
     }
     const std::string said = testing::internal::GetCapturedStderr();
     EXPECT_THAT(said, HasSubstr("cannot create resource \"events\""));
-    EXPECT_EQ(said.find("an event cannot be created"), said.rfind("an event cannot be created"));
+    EXPECT_EQ(said.find("cannot create an event"), said.rfind("cannot create an event"));
 }
 
 TEST_F(EventsOfAPod, TheAgentDoesNotWaitForAServerThatHangs) {

@@ -115,11 +115,11 @@ TEST_F(KubectlQuorate, TheOnlyOneNeedsNoNameAndOneOfTwoDoes) {
     const Ran only = quorate({"status"});
     EXPECT_EQ(only.status, unreachable) << only.err;
     EXPECT_THAT(only.out, AllOf(HasSubstr("one: no agent answers"),
-                                HasSubstr("one-2 does not answer: there is no pod")));
+                                HasSubstr("one-2 does not answer: the pod does not exist")));
     make_statefulset("two");
     const Ran which = quorate({"status"});
     EXPECT_EQ(which.status, usage);
-    EXPECT_THAT(which.err, HasSubstr("there are: one, two"));
+    EXPECT_THAT(which.err, HasSubstr("available: one, two"));
     EXPECT_THAT(quorate({"status", "sts/two"}).out, HasSubstr("two-0"));
     EXPECT_THAT(quorate({"status", "store"}).err, HasSubstr("store is not a Quorate StatefulSet"));
 }
@@ -137,7 +137,7 @@ TEST_F(KubectlQuorate, AnApiServerThatIsSilentIsReportedAfterTheTimeout) {
     const Ran ran = quorate({"status", "one", "--timeout", "500ms"});
     shared_server().resume();
     EXPECT_EQ(ran.status, unreachable);
-    EXPECT_THAT(ran.err, HasSubstr("no answer in 500ms"));
+    EXPECT_THAT(ran.err, HasSubstr("timed out after 500ms"));
 }
 
 TEST_F(KubectlQuorate, AKubectlThatIsNoneIsBadInput) {
@@ -161,7 +161,7 @@ TEST_F(KubectlQuorate, AReplicaThatDoesNotExistIsBadInputAndOneWithoutAPodIsUnre
         words.back() = "2";
         const Ran ran = quorate(words);
         EXPECT_EQ(ran.status, unreachable) << words[0];
-        EXPECT_THAT(ran.err, HasSubstr("there is no pod"));
+        EXPECT_THAT(ran.err, HasSubstr("the pod does not exist"));
     }
     EXPECT_EQ(quorate({"recover", "plan"}).status, unreachable);
 }
@@ -191,7 +191,7 @@ TEST_F(KubectlQuorate, WhatWouldLoseItsDataIsNotPaused) {
             {"patch", "statefulset", name, "--patch", "{\"spec\":" + std::string(spec) + "}"});
         const Ran ran = quorate({"pause", name});
         EXPECT_EQ(ran.status, refused);
-        EXPECT_THAT(ran.err, HasSubstr(name + " is not paused: its "));
+        EXPECT_THAT(ran.err, HasSubstr(name + " cannot be paused: its "));
         EXPECT_EQ(statefulset(name)["spec"]["replicas"], 3);
     }
 }
@@ -238,7 +238,7 @@ TEST_F(KubectlQuorate, APolicyIsNotMovedBeforeTheControllerSawTheSet) {
     make_statefulset("one");
     const Ran ran = quorate({"policy", "parallel", "one"});
     EXPECT_EQ(ran.status, refused) << ran.out;
-    EXPECT_THAT(ran.err, HasSubstr("has not been seen by the controller"));
+    EXPECT_THAT(ran.err, HasSubstr("has not observed the latest change"));
 }
 
 TEST_F(KubectlQuorate, WithTheRightToDeleteButNotToCreateNothingIsDeleted) {

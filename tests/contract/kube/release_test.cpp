@@ -284,18 +284,17 @@ TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
     must({"kubectl", "create", "quota", "limits", "--hard=limits.cpu=8,limits.memory=32Gi"});
     await("resourcequotas", "limits", "/status/used/limits.cpu", "0");
     must(helm("quorate.controlPlane.command={kube-apiserver}"));
-    EXPECT_THAT(status_with("must specify"), HasSubstr("--set " + set + "resources.limits.cpu=1"));
-    const Json picture = Json::parse(run({"kubectl-quorate", "status", "-o", "json"}).out);
-    Words command = picture["status"]["problems"].back()["command"];
-    std::replace(command.begin(), command.end(), std::string("CHART"), chart);
-    must(command);
+    EXPECT_THAT(status_with("must specify"), HasSubstr(set + "resources.limits.cpu=1"));
+    const std::string printed = status();
+    must({"/bin/sh", "-c", printed.substr(printed.rfind("): kubectl ") + 3)});
     await("pods", "q-0", "/status/phase", "Pending");
     EXPECT_THAT(status(), Not(HasSubstr("must specify")));
 }
 
 TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
     must(helm(set + "persistence.volumeClaim.storageClass=typo"));
-    EXPECT_THAT(status_with("\"typo\" not found"), HasSubstr("the claim data-q-0 has no volume"));
+    EXPECT_THAT(status_with("\"typo\" not found"),
+                HasSubstr("the PersistentVolumeClaim data-q-0 has no volume"));
 
     set_status(
         "pod/q-0",

@@ -242,7 +242,7 @@ TEST_F(Sockets, ADirectoryThatAnotherUserCouldFillIsRefused) {
     EXPECT_FALSE(check_socket_directory(far));
     fs::remove(outside());
     fs::create_directory_symlink(dir.path(), outside());
-    EXPECT_NE(refusal().find("is a link"), std::string::npos) << refusal();
+    EXPECT_NE(refusal().find("is a symlink"), std::string::npos) << refusal();
     if (::geteuid() != 0) return;
     fs::remove(outside());
     fs::create_directory(outside());

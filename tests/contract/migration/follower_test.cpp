@@ -90,7 +90,7 @@ TEST_F(Follower, AnotherClientOfTheNewEtcdIsNoticed) {
     must(kine->run(insert("/c")));
     const auto followed = follow();
     ASSERT_FALSE(followed);
-    EXPECT_NE(followed.error().what.find("another client writes to it"), std::string::npos)
+    EXPECT_NE(followed.error().what.find("another client is writing to it"), std::string::npos)
         << followed.error().what;
 }
 

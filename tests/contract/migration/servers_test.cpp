@@ -241,7 +241,7 @@ TEST_P(Servers, TheReasonIsNamedWhenItCannotBeRead) {
     EXPECT_NE(denied.error().what.find("kine"), std::string::npos) << denied.error().what;
     const auto no_table = kine_source([this] { return open(server->password()); }, "it");
     ASSERT_FALSE(no_table);
-    EXPECT_EQ(no_table.error().what.find("holds no table of kine"), 0U) << no_table.error().what;
+    EXPECT_EQ(no_table.error().what.find("has no kine table"), 0U) << no_table.error().what;
 }
 
 TEST_P(Servers, OtherSessionsAreListed) {

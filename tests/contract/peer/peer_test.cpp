@@ -250,7 +250,7 @@ TEST_P(Peer, AStrangerOfAnotherAuthorityIsRefused) {
     EXPECT_FALSE(is_answered(held(files("agent-1", "other"))));
     ASSERT_TRUE(is_doubted());
     EXPECT_EQ(doubts.front(), Doubt::other_authority);
-    expect_words(said, {"agent-1.quorate", "not signed by this cluster's authority", "pki"});
+    expect_words(said, {"agent-1.quorate", "not signed by this cluster's CA", "same CA"});
     expect_untouched();
     EXPECT_TRUE(client(files("agent-1")).exchange(report(1), patience))
         << "one of ours is accepted";
@@ -275,7 +275,7 @@ TEST_P(Peer, AnAgentSaysItselfThatItsCertificateWouldNotBeBelieved) {
                       files("agent-1", "other").key};
     expect_words(failure_of(client(mixed), report(1)).what, {"not signed by this cluster's"});
     const Files torn{files("agent-1").ca, files("agent-1").cert, files("agent-2").key};
-    expect_words(failure_of(client(torn), report(1)).what, {"does not belong"});
+    expect_words(failure_of(client(torn), report(1)).what, {"does not match"});
     EXPECT_TRUE(doubts.empty()) << "no other agent was asked";
     for (const char* name : {"expired", "client"}) {
         const auto started = Server::start(*address, files(name), one, handlers());
@@ -296,7 +296,7 @@ TEST_P(Peer, AStrangerThatListensIsNotBelieved) {
     serve();
     const Failure other = failure_of(client(files("agent-1", "other")), report(1));
     EXPECT_EQ(other.kind, FailureKind::refused);
-    expect_words(other.what, {"agent-0.quorate", "not signed by this cluster's authority"});
+    expect_words(other.what, {"agent-0.quorate", "not signed by this cluster's CA"});
     expect_untouched();
 }
 
@@ -342,7 +342,7 @@ TEST_P(Peer, ACertificateThatIsNoAgentsIsRefused) {
         const Failure failure = failure_of(client(files(name)), report(1));
         EXPECT_EQ(failure.kind, FailureKind::refused) << name;
         expect_words(failure.what,
-                     {"rejects this agent's certificate", "certificate", "log of that agent"});
+                     {"rejects this agent's certificate", "certificate", "that agent's log"});
     }
     EXPECT_EQ(doubts, (std::vector{Doubt::stranger, Doubt::stranger}));
     expect_words(said, {"not to an agent", "agent-N.crt"});
@@ -353,7 +353,7 @@ TEST_P(Peer, AnAgentCannotSpeakForAnotherReplica) {
     serve();
     const Failure swapped = failure_of(client(files("agent-2"), one), report(1));
     EXPECT_EQ(swapped.kind, FailureKind::refused);
-    const std::vector<std::string> words{"report of replica 1", "by agent-2.quorate",
+    const std::vector<std::string> words{"report from replica 1", "by agent-2.quorate",
                                          "does not match its certificate", "agent-N.crt"};
     expect_words(swapped.what, words);
     expect_words(said, words);
@@ -367,8 +367,7 @@ TEST_P(Peer, AnotherAgentThatListensThereIsNotBelieved) {
     serve();
     const Failure failure = failure_of(client(files("agent-1"), one, two), report(1));
     EXPECT_EQ(failure.kind, FailureKind::refused);
-    expect_words(failure.what,
-                 {"agent-0.quorate answers where the agent of replica 2 was expected"});
+    expect_words(failure.what, {"agent-0.quorate responded instead of the agent of replica 2"});
     expect_untouched();
 }
 
@@ -479,7 +478,7 @@ TEST_P(Peer, AnAgentThatDoesNotAnswerIsGivenUpAtTheDeadline) {
         const auto unanswered = asking.exchange(report(1), milliseconds(500));
         ASSERT_FALSE(unanswered);
         EXPECT_NE(unanswered.error().kind, FailureKind::refused);
-        expect_words(unanswered.error().what, {"does not answer in time"});
+        expect_words(unanswered.error().what, {"the request timed out"});
     }
     EXPECT_TRUE(asking.exchange(report(2), patience));
 }

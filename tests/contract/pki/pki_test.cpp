@@ -320,7 +320,7 @@ TEST_F(Pki, FilesOfAnotherAuthorityAreRefused) {
     write("peer.crt", first.at("peer.crt"));
     const auto keyless = ensure(start);
     ASSERT_FALSE(keyless);
-    EXPECT_THAT(keyless.error().what, testing::HasSubstr("does not belong"));
+    EXPECT_THAT(keyless.error().what, testing::HasSubstr("does not match"));
 }
 
 TEST_F(Pki, ADirectoryOfSomethingElseIsRefused) {

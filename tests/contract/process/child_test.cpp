@@ -435,8 +435,8 @@ TEST_F(Processes, ALogThatCannotBeReadSaysWhyAndWhatToDo) {
     ASSERT_FALSE(lines);
     EXPECT_EQ(lines.error().where, Log());
     EXPECT_EQ(lines.error().what,
-              "cannot be read: Is a directory; repair it, or move it away: the next start of etcd "
-              "begins a new one");
+              "cannot be read: Is a directory; repair it, or move it elsewhere: a new log is "
+              "created when etcd next starts");
 }
 
 TEST_F(Processes, ALogThatCannotBeWrittenDoesNotHoldUpTheChild) {

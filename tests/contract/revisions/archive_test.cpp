@@ -120,9 +120,9 @@ TEST_F(Archives, ThatAreCutOffAreRefusedAndLeaveNoFile) {
 
 TEST_F(Archives, ThatHoldNoSnapshotOfEtcdSayWhatTheyAre) {
     const std::map<std::string, std::string> wrong{
-        {"", "holds no snapshot of etcd"},
-        {"a text", "holds no snapshot of etcd"},
-        {"SQLite format 3" + std::string(1000, '\0'), "database of kine"},
+        {"", "contains no etcd snapshot"},
+        {"a text", "contains no etcd snapshot"},
+        {"SQLite format 3" + std::string(1000, '\0'), "kine database"},
     };
     for (const auto& [text, reason] : wrong) {
         std::ofstream(out / "x", std::ios::binary) << text;

@@ -34,7 +34,7 @@ TEST(ProgramFilter, AFailureSaysWhatTheProgramSaid) {
     const std::string large(std::size_t{20} << 20, 'x');
     EXPECT_EQ(through({"sh", "-c", "echo no such key >&2; exit 3"}, large), "no such key");
     EXPECT_EQ(through({"sh", "-c", "cat > /dev/null; exit 3"}, large), "failed without a message");
-    EXPECT_EQ(through({"true"}, large), "ended before it had read everything");
+    EXPECT_EQ(through({"true"}, large), "exited before reading all of its input");
     EXPECT_EQ(through({"no-such-program"}, ""),
               "no-such-program: No such file or directory; install it, or put it in PATH");
 }

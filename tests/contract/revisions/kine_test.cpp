@@ -112,7 +112,7 @@ TEST(Kine, AnotherDatabaseOfSqliteIsRefused) {
     std::ofstream(dir / "x.db") << "SQLite format 3" << std::string(1000, '\0');
     const auto done = unpack_snapshot(dir / "x.db", dir / "out.db");
     ASSERT_FALSE(done);
-    EXPECT_NE(done.error().what.find("database of kine"), std::string::npos) << done.error().what;
+    EXPECT_NE(done.error().what.find("kine database"), std::string::npos) << done.error().what;
     EXPECT_FALSE(fs::exists(dir / "out.db"));
 }
 

@@ -64,8 +64,8 @@ TEST_F(RegistryServer, KeepsObjectsOfAnySize) {
     ASSERT_EQ(all->size(), 3U);
     EXPECT_EQ(all->front().size, large.size());
     EXPECT_TRUE(get(*store, all->front().name) == large);
-    EXPECT_EQ(get(*store, "c"), "there is no such object");
-    EXPECT_EQ(put(*store, "a.json", "again").error().what, "exists already");
+    EXPECT_EQ(get(*store, "c"), "the object does not exist");
+    EXPECT_EQ(put(*store, "a.json", "again").error().what, "already exists");
     ASSERT_TRUE(store->remove("a.json"));
     EXPECT_EQ(store->objects()->size(), 2U) << "b.json has the same content";
     EXPECT_EQ(get(*store, "b.json"), "small");

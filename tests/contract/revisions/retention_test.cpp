@@ -47,7 +47,7 @@ TEST(Retention, RulesAddUp) {
     std::map<std::string, int> count;
     for (const std::string& reason : reasons)
         ++count[reason];
-    EXPECT_EQ(count["last, daily, monthly, newest proven"], 1);
+    EXPECT_EQ(count["last, daily, monthly, newest verified"], 1);
     EXPECT_EQ(count["daily"], 1);
     EXPECT_EQ(count["monthly"], 11);
     EXPECT_EQ(count[""], static_cast<int>(all.size()) - 13);
@@ -59,7 +59,7 @@ TEST(Retention, NeverLetsTheNewestProvenOneGo) {
     for (std::size_t i = 1; i < all.size(); ++i)
         all[i].proven = false;
     const auto reasons = reasons_to_keep(all, *parse_retention("last=1"), now);
-    EXPECT_EQ(reasons.front(), "newest proven");
+    EXPECT_EQ(reasons.front(), "newest verified");
     EXPECT_EQ(reasons.back(), "last");
 }
 
@@ -68,7 +68,7 @@ TEST(Retention, NeverLetsTheNewestOneGoThatADrillRestored) {
     all[0].drilled = all[1].drilled = true;
     const auto reasons = reasons_to_keep(all, *parse_retention("last=1"), now);
     EXPECT_EQ(reasons[0], "");
-    EXPECT_EQ(reasons[1], "newest drilled");
+    EXPECT_EQ(reasons[1], "newest restored by a drill");
 }
 
 TEST(Retention, RefusesWhatItDoesNotKnow) {

@@ -94,8 +94,8 @@ TEST_F(S3Server, KeepsObjectsOfAnySizeUnderAPrefix) {
     EXPECT_TRUE(get(*store, "b") == large);
     EXPECT_EQ(get(*store, "a"), "small");
     EXPECT_EQ(get(*store, "empty"), "");
-    EXPECT_EQ(get(*store, "c"), "there is no such object");
-    EXPECT_EQ(put(*store, "a", "again").error().what, "exists already");
+    EXPECT_EQ(get(*store, "c"), "the object does not exist");
+    EXPECT_EQ(put(*store, "a", "again").error().what, "already exists");
     ASSERT_TRUE(store->remove("a"));
     EXPECT_EQ(names_in(*store), (std::vector<std::string>{"b", "empty"}));
 }
@@ -145,13 +145,13 @@ TEST_F(S3Server, IsUsedThroughTlsWithAnAuthorityOfItsOwn) {
 
 TEST_F(S3Server, ARefusalNamesItsCauseAndTheNextStep) {
     EXPECT_EQ(refusal_of("s3://backups"), "none");
-    EXPECT_EQ(refusal_of("s3://elsewhere"), "elsewhere: there is no such bucket; create it");
-    EXPECT_EQ(refusal_of("s3:///a"), "s3:///a: names no bucket; use s3://bucket/prefix");
-    EXPECT_TRUE(refusal_of("s3://key:secret@backups").ends_with("not here"));
+    EXPECT_EQ(refusal_of("s3://elsewhere"), "elsewhere: the bucket does not exist; create it");
+    EXPECT_EQ(refusal_of("s3:///a"), "s3:///a: does not specify a bucket; use s3://bucket/prefix");
+    EXPECT_TRUE(refusal_of("s3://key:secret@backups").ends_with("not in the URL"));
     set("AWS_SECRET_ACCESS_KEY", "wrong");
     EXPECT_NE(refusal_of("s3://backups").find("SignatureDoesNotMatch"), std::string::npos)
         << refusal_of("s3://backups");
-    EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the key and its permissions"));
+    EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the access key and its permissions"));
     set("AWS_ACCESS_KEY_ID", "");
     EXPECT_EQ(refusal_of("s3://backups"), "AWS_ACCESS_KEY_ID: must be set as well");
     set("AWS_SECRET_ACCESS_KEY", "");

@@ -70,12 +70,12 @@ TEST(Schedule, ARefusalNamesTheField) {
         return schedule ? "none" : schedule.error().where + " " + schedule.error().what;
     };
     EXPECT_EQ(refusal("0 24 * * *"),
-              "hour \"24\" must be from 0 to 23, or such as 1-5, 1,3 or */2");
+              "hour \"24\" must be from 0 to 23, or a pattern such as 1-5, 1,3 or */2");
     EXPECT_TRUE(refusal("0 0 * * 7").starts_with("weekday \"7\""));
     EXPECT_EQ(refusal("CRON_TZ=Europe/Bonn 0 0 * * *"),
-              "Europe/Bonn is not a time zone in /usr/share/zoneinfo, of Debian's package tzdata");
-    EXPECT_EQ(refusal("0 0 30 2 *"), "\"0 0 30 2 *\" never comes");
-    EXPECT_EQ(refusal("0 0 31 4,6,9,11 *"), "\"0 0 31 4,6,9,11 *\" never comes");
+              "Europe/Bonn is not a time zone in /usr/share/zoneinfo (Debian package tzdata)");
+    EXPECT_EQ(refusal("0 0 30 2 *"), "\"0 0 30 2 *\" never matches any date");
+    EXPECT_EQ(refusal("0 0 31 4,6,9,11 *"), "\"0 0 31 4,6,9,11 *\" never matches any date");
     for (const char* wrong : {"",
                               "0s",
                               "soon",

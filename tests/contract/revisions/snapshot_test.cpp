@@ -87,7 +87,7 @@ TEST_F(Stored, ASnapshotWhoseDataIsNotThereIsDamaged) {
     ASSERT_EQ(listed->snapshots.size(), 1U);
     EXPECT_EQ(listed->snapshots.front().name, day + "a");
     ASSERT_EQ(listed->damaged.size(), 2U);
-    EXPECT_EQ(listed->damaged[0].what, "has 3 bytes, and its manifest says 4");
+    EXPECT_EQ(listed->damaged[0].what, "has 3 bytes, but its manifest says 4");
     EXPECT_EQ(listed->damaged[1].where, day + "c.db.zst");
 }
 

@@ -114,7 +114,8 @@ TEST(VclusterStore, NoneMeansTheEmbeddedDatabaseWhichIsRefusedWithTheWayOn) {
     for (const std::string text :
          {"", "---\n", "controlPlane: {}\n", "controlPlane:\n  backingStore:\n",
           "controlPlane: {backingStore: {etcd: {embedded: {enabled: false}}}}\n"}) {
-        EXPECT_NE(why(text).find("controlPlane.backingStore: no store is on"), std::string::npos)
+        EXPECT_NE(why(text).find("controlPlane.backingStore: no store is enabled"),
+                  std::string::npos)
             << why(text);
         EXPECT_NE(why(text).find("controlPlane.backingStore.etcd.embedded.enabled: true"),
                   std::string::npos);
@@ -125,9 +126,9 @@ TEST(VclusterStore, TheEmbeddedDatabaseIsRefusedWithTheWayOn) {
     const std::string text =
         "controlPlane:\n  backingStore:\n    database: {embedded: {enabled: true}}\n";
     EXPECT_EQ(why(text),
-              "vcluster.yaml:3: controlPlane.backingStore.database.embedded.enabled: true: the "
-              "embedded database, that Quorate does not run; its etcd takes over that data: set "
-              "controlPlane.backingStore.etcd.embedded.enabled: true instead of it");
+              "vcluster.yaml:3: controlPlane.backingStore.database.embedded.enabled: true selects "
+              "the embedded database, which Quorate does not run; to migrate its data to Quorate's "
+              "etcd, set controlPlane.backingStore.etcd.embedded.enabled: true instead");
 }
 
 TEST(VclusterStore, SeveralAreRefusedAndAllNamed) {
@@ -185,29 +186,29 @@ TEST_P(VclusterRefuses, WithFileLinePathValueAndNextStep) {
 // clang-format off
 constexpr Refused rows[] = {
     {"UnknownKeyOfAStore", "        snapshotcount: 7\n",
-     "6: controlPlane.backingStore.etcd.embedded.snapshotcount: 7 unknown key; the nearest known is controlPlane.backingStore.etcd.embedded.snapshotCount"},
+     "6: controlPlane.backingStore.etcd.embedded.snapshotcount: 7 unknown key; the closest match is controlPlane.backingStore.etcd.embedded.snapshotCount"},
     {"UnknownSectionOfStores", "      embeded:\n        enabled: true\n",
-     "6: controlPlane.backingStore.etcd.embeded: unknown key; the nearest known is controlPlane.backingStore.etcd.embedded"},
+     "6: controlPlane.backingStore.etcd.embeded: unknown key; the closest match is controlPlane.backingStore.etcd.embedded"},
     {"UnknownHighAvailability", "  statefulSet:\n    highAvailability:\n      replica: 3\n",
-     "8: controlPlane.statefulSet.highAvailability.replica: 3 unknown key; the nearest known is controlPlane.statefulSet.highAvailability.replicas"},
+     "8: controlPlane.statefulSet.highAvailability.replica: 3 unknown key; the closest match is controlPlane.statefulSet.highAvailability.replicas"},
     {"ReplicasOneLevelTooHigh", "  statefulSet:\n    replicas: 3\n",
-     "7: controlPlane.statefulSet.replicas: 3 unknown key; the nearest known is controlPlane.statefulSet.highAvailability.replicas"},
+     "7: controlPlane.statefulSet.replicas: 3 unknown key; the closest match is controlPlane.statefulSet.highAvailability.replicas"},
     {"ASectionMisspelt", "  statefulSet: {highAvailabilty: {replicas: 3}}\n",
-     "6: controlPlane.statefulSet.highAvailabilty: unknown key; the nearest known is controlPlane.statefulSet.highAvailability"},
+     "6: controlPlane.statefulSet.highAvailabilty: unknown key; the closest match is controlPlane.statefulSet.highAvailability"},
     {"UnknownPersistence", "  statefulSet: {persistence: {volumeClaims: {}}}\n",
-     "6: controlPlane.statefulSet.persistence.volumeClaims: unknown key; the nearest known is controlPlane.statefulSet.persistence.volumeClaim"},
+     "6: controlPlane.statefulSet.persistence.volumeClaims: unknown key; the closest match is controlPlane.statefulSet.persistence.volumeClaim"},
     {"UnknownScheduling", "  statefulSet: {scheduling: {podManagement: Parallel}}\n",
-     "6: controlPlane.statefulSet.scheduling.podManagement: \"Parallel\" unknown key; the nearest known is controlPlane.statefulSet.scheduling.podManagementPolicy"},
+     "6: controlPlane.statefulSet.scheduling.podManagement: \"Parallel\" unknown key; the closest match is controlPlane.statefulSet.scheduling.podManagementPolicy"},
     {"UnknownSecurity", "  statefulSet: {security: {podSecurity: {}}}\n",
-     "6: controlPlane.statefulSet.security.podSecurity: unknown key; the nearest known is controlPlane.statefulSet.security.podSecurityContext"},
+     "6: controlPlane.statefulSet.security.podSecurity: unknown key; the closest match is controlPlane.statefulSet.security.podSecurityContext"},
     {"UnknownKeyOfOurs", "quorate: {setings: {}}\n",
-     "6: quorate.setings: unknown key; the nearest known is quorate.settings"},
+     "6: quorate.setings: unknown key; the closest match is quorate.settings"},
     {"UnknownSetting", "quorate:\n  settings:\n    unresponsive: 2m\n",
-     "8: quorate.settings.unresponsive: \"2m\" unknown key; the nearest known is quorate.settings.unresponsive_after"},
+     "8: quorate.settings.unresponsive: \"2m\" unknown key; the closest match is quorate.settings.unresponsive_after"},
     {"SettingSaidElsewhere", "quorate: {settings: {snapshot_count: 7}}\n",
-     "6: quorate.settings.snapshot_count: 7 is not for pods: set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
+     "6: quorate.settings.snapshot_count: 7 does not apply to pods: set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
     {"SettingOfOneMachine", "quorate: {settings: {peers_over: unix}}\n",
-     "6: quorate.settings.peers_over: \"unix\" is not for pods: agents in pods always speak tcp; leave it out"},
+     "6: quorate.settings.peers_over: \"unix\" does not apply to pods: agents in pods always use tcp; remove this setting"},
     {"SettingThatIsNoDuration", "quorate: {settings: {probe_period: 2x}}\n",
      "6: quorate.settings.probe_period: \"2x\" is not a duration such as 200ms, 5s or 1m30s"},
     {"SettingOutOfRange", "quorate: {settings: {probe_period: 1ms}}\n",
@@ -229,15 +230,15 @@ constexpr Refused rows[] = {
     {"ASizeWithoutSense", "  statefulSet: {persistence: {volumeClaim: {size: 5 GB}}}\n",
      "6: controlPlane.statefulSet.persistence.volumeClaim.size: \"5 GB\" is not a size such as 5Gi"},
     {"AListThatIsAText", "        extraArgs: --x=1\n",
-     "6: controlPlane.backingStore.etcd.embedded.extraArgs: \"--x=1\" is not a list of texts"},
+     "6: controlPlane.backingStore.etcd.embedded.extraArgs: \"--x=1\" is not a list of strings"},
     {"AnItemThatIsANumber", "        extraArgs:\n          - --x\n          - 1\n",
-     "8: controlPlane.backingStore.etcd.embedded.extraArgs[1]: 1 is not a text; put it in quotes when it looks like a number"},
+     "8: controlPlane.backingStore.etcd.embedded.extraArgs[1]: 1 is not a string; quote it if it looks like a number"},
     {"ASectionThatIsAText", "  statefulSet: 3\n",
      "6: controlPlane.statefulSet: 3 is not a mapping"},
     {"AManagedArgument", "        extraArgs:\n          - --max-txn-ops=1\n          - --data-dir=/x\n",
-     "8: controlPlane.backingStore.etcd.embedded.extraArgs[1]: the extra argument --data-dir is managed by quorate; leave it out"},
+     "8: controlPlane.backingStore.etcd.embedded.extraArgs[1]: the extra argument --data-dir is managed by quorate; remove it"},
     {"AManagedArgumentInTwoWords", "        extraArgs: [--max-txn-ops, '1', -name, x]\n",
-     "6: controlPlane.backingStore.etcd.embedded.extraArgs[2]: the extra argument --name is managed by quorate; leave it out"},
+     "6: controlPlane.backingStore.etcd.embedded.extraArgs[2]: the extra argument --name is managed by quorate; remove it"},
     {"AnArgumentWithoutDashes", "        extraArgs: [--max-txn-ops=1, quota]\n",
      "6: controlPlane.backingStore.etcd.embedded.extraArgs[1]: \"quota\" is not of the form --flag=value"},
     {"AQuotaWithAUnit", "        extraArgs: [--quota-backend-bytes=4GiB]\n",
@@ -249,7 +250,7 @@ constexpr Refused rows[] = {
     {"AKeyTwice", "        enabled: false\n",
      "6: controlPlane.backingStore.etcd.embedded.enabled: appears twice; keep one"},
     {"AnUnknownKeyInAList", "quorate:\n  controlPlane:\n    ports: [{name: api, prot: 8443}]\n",
-     "8: quorate.controlPlane.ports[0].prot: 8443 unknown key; the nearest known is quorate.controlPlane.ports[0].port"},
+     "8: quorate.controlPlane.ports[0].prot: 8443 unknown key; the closest match is quorate.controlPlane.ports[0].port"},
 };
 // clang-format on
 INSTANTIATE_TEST_SUITE_P(Rows, VclusterRefuses, testing::ValuesIn(rows),
@@ -324,8 +325,8 @@ TEST(VclusterConvert, GivesWhatTheAgentReads) {
               "Delete");
     EXPECT_EQ(document.find("controlPlane.backingStore.etcd.deploy.service"), nullptr);
     EXPECT_EQ(made.remarks,
-              std::vector<std::string>{"left out, since it is not about etcd and its volumes: "
-                                       "syncer.extraArgs[0], vcluster"});
+              std::vector<std::string>{
+                  "omitted as unrelated to etcd and its volumes: syncer.extraArgs[0], vcluster"});
 }
 
 // No form of the old syntax is left, or the agent would refuse the result.
@@ -348,7 +349,7 @@ TEST(VclusterConvert, LeavesTodaysSyntaxAsItIs) {
 TEST(VclusterConvert, RefusesTwoValuesForOneKey) {
     const auto made = convert("syncer: {replicas: 3, extraArgs: [--etcd-replicas=5]}", "old.yaml");
     ASSERT_FALSE(made);
-    EXPECT_NE(made.error().what.find("syncer.extraArgs[0]: 5 is not what "), std::string::npos)
+    EXPECT_NE(made.error().what.find("syncer.extraArgs[0]: 5 conflicts with "), std::string::npos)
         << made.error().what;
 }
 
@@ -397,14 +398,13 @@ TEST(VclusterConfig, ASnapshotCountBelowOneIsTenThousand) {
 
 TEST(VclusterText, ThatIsNoYamlIsRefusedWithItsLine) {
     EXPECT_EQ(why(with_etcd + "  statefulSet: {highAvailability: [}\n")
-                  .find("vcluster.yaml:6: is not YAML"),
+                  .find("vcluster.yaml:6: is not valid YAML"),
               0U);
     EXPECT_EQ(why("- a\n- b\n"), "vcluster.yaml: is not a mapping of keys to values");
-    EXPECT_EQ(
-        why(with_etcd + "---\n" + with_etcd),
-        "vcluster.yaml: holds content after the end of its first document; keep one document");
+    EXPECT_EQ(why(with_etcd + "---\n" + with_etcd),
+              "vcluster.yaml: has content after the first YAML document; keep only one document");
     EXPECT_NE(why(with_etcd + "quorate: {etcd: /etcd}, settings: {}}\n"), "");
-    EXPECT_EQ(why(with_etcd + "[a, b]: c\n"), "vcluster.yaml:6: a key is not a plain word");
+    EXPECT_EQ(why(with_etcd + "[a, b]: c\n"), "vcluster.yaml:6: a key is not a simple string");
 }
 
 TEST(VclusterText, ThatGrowsByAliasesIsRefused) {
@@ -502,7 +502,7 @@ TEST(VclusterSchema, KnowsEverySettingThatIsForPodsAndNoOther) {
     for (const host::KeyText& key : host::keys_of({})) {
         const std::string complaint =
             why(with_etcd + "quorate: {settings: {" + key.key + ": '" + key.value + "'}}\n");
-        if (complaint.find("is not for pods") != std::string::npos) continue;
+        if (complaint.find("does not apply to pods") != std::string::npos) continue;
         EXPECT_EQ(complaint, "");
         expected.insert(key.key);
     }

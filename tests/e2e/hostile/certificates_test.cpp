@@ -48,7 +48,7 @@ struct Certificates : Lifecycle {
                              cluster().layout().root()},
                             log);
         cluster().await("the first member that trusts both authorities",
-                        [&] { return text_of(log).find("serves again") != std::string::npos; });
+                        [&] { return text_of(log).find("is serving again") != std::string::npos; });
         interrupted.kill();
     }
     // Refused connections because of a certificate, in the logs of etcds and agents.

@@ -82,7 +82,7 @@ TEST_F(Copies, TakeNoCommandsForTheOriginal) {
     copy({cluster().layout().root()});
     const Ran down = on_the_copy({"down"});
     EXPECT_EQ(down.status, 0) << down.err;
-    EXPECT_NE(down.out.find("nothing ran"), std::string::npos) << down.out;
+    EXPECT_NE(down.out.find("nothing was running"), std::string::npos) << down.out;
     EXPECT_NE(on_the_copy({"up", "--detach"}).status, 0) << "its ports are in use";
     for (int i = 0; i < 3; ++i)
         EXPECT_EQ(cluster().agent_pid(i), before.at(static_cast<std::size_t>(i)));

@@ -65,7 +65,7 @@ struct FullDisk : Lifecycle {
     static void expect_full(const Ran& ran, const fs::path& disk) {
         EXPECT_EQ(ran.status, 1) << ran.out << ran.err;
         EXPECT_NE(ran.err.find("no space left on " + disk.string()), std::string::npos) << ran.err;
-        EXPECT_NE(ran.err.find("free some there"), std::string::npos) << ran.err;
+        EXPECT_NE(ran.err.find("free up space on that disk"), std::string::npos) << ran.err;
     }
 
     const test::TempDir dir;
@@ -115,14 +115,14 @@ TEST_F(FullDisk, OfAStoreDelaysAContinuousBackup) {
     await_line(full, 1);
     EXPECT_TRUE(stored().empty());
     ballast.reset();
-    await_line("the backup continues", 1);
+    await_line("the backup has resumed", 1);
 
     ballast.emplace(dir / "backups", 0);
     put("word", "written while the disk is full");
     await_line(full, 2);
     put("word", "and this");
     ballast.reset();
-    await_line("the backup continues", 2);
+    await_line("the backup has resumed", 2);
     const auto now = cluster().serving_client()->status(seconds(30)).revision;
     const fs::path db = dir / "x.db";
     cluster().await("all changes in the store", [&] {

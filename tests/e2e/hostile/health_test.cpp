@@ -17,13 +17,12 @@ namespace fs = std::filesystem;
 
 struct Health : Lifecycle {
     static Cluster::Options replicas(int count, const Cluster::Words& wrapper = {}) {
-        return {
-            .replicas = count,
-            .set = {"unresponsive_after=10m", "quorum_lost_after=10m", "learner_stuck_after=10m"},
-            .run_by = [wrapper](Cluster::Words up) {
-                up.insert(up.begin(), wrapper.begin(), wrapper.end());
-                return up;
-            }};
+        return {.replicas = count,
+                .set = {"unresponsive_after=10m", "learner_stuck_after=10m"},
+                .run_by = [wrapper](Cluster::Words up) {
+                    up.insert(up.begin(), wrapper.begin(), wrapper.end());
+                    return up;
+                }};
     }
     // Null: the replica has no problem with these words.
     nlohmann::json problem(int replica, const std::string& words) {
@@ -53,6 +52,8 @@ struct Health : Lifecycle {
             line += (line.empty() ? "" : " ") + word.get<std::string>();
         ASSERT_NE(line, "") << found;
         if (line.starts_with("quorate ")) line += " --dir " + cluster().layout().root().string();
+        const std::string printed = cluster().command({"status"}).out;
+        EXPECT_NE(printed.find(": " + line + "\n"), std::string::npos) << line << "\n" << printed;
         const Ran ran = type("cd " + scratch.path().string() + "; " + before + line);
         ASSERT_EQ(ran.status, 0) << line << ": " << ran.err;
     }
@@ -143,12 +144,49 @@ TEST_F(Health, AuthenticationGetsTheUserOfTheAgents) {
                              "; etcdctl user add root:pw && etcdctl user grant-role root root && "
                              "etcdctl auth enable");
     ASSERT_EQ(enabled.status, 0) << enabled.err;
-    const auto found = await_problem(0, "authentication refuses the agents");
+    const auto found = await_problem(0, "authentication rejects the agents");
     cluster().await("a ready member", [&] { return cluster().member(0)["ready"] == true; });
     type_command_of(found, "export ETCDCTL_PASSWORD=pw; ");
     cluster().await("no problem", [&] { return problem(0, "").is_null(); });
     cluster().scale(2);
     cluster().await_steady(2);
+}
+
+// From 3.6 on etcd then denies the agent even its status.
+TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
+    Cluster cluster({.replicas = 2, .set = {}, .run_by = [](Cluster::Words up) {
+                         up.emplace_back("--no-tls");
+                         return up;
+                     }});
+    const Ran enabled = type(". " + cluster.layout().client_env().string() +
+                             "; etcdctl user add root:pw && etcdctl user grant-role root root && "
+                             "etcdctl auth enable");
+    ASSERT_EQ(enabled.status, 0) << enabled.err;
+    cluster.await("agents that are ready, or have given up", [&] {
+        return cluster.member(0)["denies_agent"] == true &&
+               cluster.member(1)["denies_agent"] == true &&
+               (cluster.member(0)["ready"] == true ||
+                cluster.command({"explain"}).out.find("C19") != std::string::npos);
+    });
+    EXPECT_EQ(cluster.status()["quorum_lost"], false);
+    EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--token"), std::string::npos);
+    const std::string status = cluster.command({"status"}).out;
+    const Ran typed =
+        type("export ETCDCTL_PASSWORD=pw; " + status.substr(status.rfind(": . ") + 2));
+    EXPECT_EQ(typed.status, 0) << status << typed.err;
+    cluster.await_steady(2);
+}
+
+TEST_F(Health, TheOnlyMemberIsNotRebuiltWhileItsEtcdIsSilent) {
+    form(replicas(1));
+    const pid_t etcd = cluster().etcd_pid(0);
+    ::kill(etcd, SIGSTOP);
+    cluster().await("a decision about a rebuild", [&] {
+        return !cluster().status()["parked"].is_null() || cluster().record().epoch != Epoch{1};
+    });
+    ::kill(etcd, SIGCONT);
+    cluster().await_steady(1);
+    EXPECT_EQ(cluster().record().epoch, Epoch{1});
 }
 
 struct HealthOfUpgrades : Health {
@@ -175,7 +213,7 @@ TEST_F(HealthOfUpgrades, ABadArgumentIsNamedInEtcdsWords) {
     // etcd reads this value only when it starts its server.
     const Ran started = upgrade_with("--auto-compaction-retention=soon");
     EXPECT_EQ(started.status, 5);
-    for (const char* words : {"soon", "serves with its former etcd again"})
+    for (const char* words : {"soon", "is serving with its previous etcd again"})
         EXPECT_NE(started.err.find(words), std::string::npos) << started.err;
     cluster().await_steady(1);
 }
@@ -256,7 +294,7 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
         {"upgrade", "--etcd", cluster().etcd(), "--replica", "1", "--timeout", "5s"});
     EXPECT_NE(upgrade.status, 0);
     EXPECT_EQ(cluster().etcd_pid(1), other);
-    EXPECT_GT(await_problem(2, "disk does not answer")["since_us"], 0);
+    EXPECT_GT(await_problem(2, "disk is not responding")["since_us"], 0);
     expect_not_ready(2);
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     cluster().await_steady(3);

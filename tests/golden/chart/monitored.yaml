@@ -225,7 +225,7 @@ data:
       {
        "id": 2,
        "type": "stat",
-       "title": "Waits for a person",
+       "title": "Parked replicas",
        "gridPos": {
         "w": 6,
         "h": 4,
@@ -251,7 +251,7 @@ data:
       {
        "id": 3,
        "type": "stat",
-       "title": "Changes membership now",
+       "title": "Membership change in progress",
        "gridPos": {
         "w": 6,
         "h": 4,
@@ -277,7 +277,7 @@ data:
       {
        "id": 4,
        "type": "stat",
-       "title": "etcd runs",
+       "title": "Running etcd processes",
        "gridPos": {
         "w": 6,
         "h": 4,
@@ -332,7 +332,7 @@ data:
       {
        "id": 6,
        "type": "timeseries",
-       "title": "Exits of etcd, by replica",
+       "title": "etcd exits, by replica",
        "gridPos": {
         "w": 12,
         "h": 8,
@@ -360,7 +360,7 @@ data:
       {
        "id": 7,
        "type": "timeseries",
-       "title": "Rules taken",
+       "title": "Rules applied",
        "gridPos": {
         "w": 12,
         "h": 8,
@@ -445,7 +445,7 @@ data:
       {
        "id": 10,
        "type": "timeseries",
-       "title": "Reports of other agents",
+       "title": "Reports from other agents",
        "gridPos": {
         "w": 12,
         "h": 8,
@@ -467,7 +467,7 @@ data:
         {
          "refId": "A",
          "expr": "sum by (peer) (rate(quorate_peer_reports_total{namespace=\"$namespace\", job=\"$job\"}[$__rate_interval]))",
-         "legendFormat": "of {{peer}}"
+         "legendFormat": "from {{peer}}"
         },
         {
          "refId": "B",
@@ -479,7 +479,7 @@ data:
       {
        "id": 11,
        "type": "timeseries",
-       "title": "Control plane runs, by replica",
+       "title": "Control plane running, by replica",
        "gridPos": {
         "w": 12,
         "h": 8,
@@ -508,7 +508,7 @@ data:
       {
        "id": 12,
        "type": "timeseries",
-       "title": "Exits of the control plane, by replica",
+       "title": "Control plane exits, by replica",
        "gridPos": {
         "w": 12,
         "h": 8,
@@ -550,7 +550,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
 rules:
-  # How many replicas are wanted, and under which policy.
+  # The desired replica count and the pod management policy.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
@@ -563,7 +563,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Authority over the membership.
+  # The Lease that lets one agent at a time change the membership.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [q-authority]
@@ -589,7 +589,7 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The authority that signs etcd's certificates.
+  # The CA that signs etcd's certificates.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]
@@ -662,7 +662,7 @@ spec:
       targetPort: agent
 ---
 # Source: quorate/templates/services.yaml
-# For clients: only replicas that serve.
+# For clients: routes only to ready replicas.
 apiVersion: v1
 kind: Service
 metadata:
@@ -736,7 +736,7 @@ spec:
         kubectl.kubernetes.io/default-container: quorate
     spec:
       serviceAccountName: q
-      # The account's token is for the agent's container alone, which mounts it below.
+      # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
       # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
@@ -982,8 +982,10 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "Too few replicas of ns/q are ready for a quorum"
-            description: "Writes are probably failing. Quorate restarts failed members, and asks before any step that could lose data. For the cause and the next step, run: kubectl quorate status q --namespace ns"
+            summary: "cluster ns/q, for at least 1m: too few replicas are ready for a quorum, so writes are probably failing"
+            description: |-
+              Quorate: restarts failed members, and waits for your approval before any step that could lose data
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateSilent
           expr: |-
             absent(quorate_ready{namespace="ns", job="q-headless"})
@@ -992,84 +994,106 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "Prometheus gets no metrics from ns/q"
-            description: "Either no pod is running, so Quorate can repair nothing, or scrapes are blocked (quorate.monitoring.serviceMonitor.from). To see which, run: kubectl quorate status q --namespace ns"
+            summary: "cluster ns/q, for at least 5m: Prometheus is receiving no metrics; either no pod is running or scrapes are blocked"
+            description: |-
+              Quorate: is unaffected if this is only a scrape failure, but cannot repair anything if no pod is running
+              next step: check whether the pods are running (if so, check quorate.monitoring.serviceMonitor.from): kubectl quorate status q --namespace ns
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{namespace="ns", job="q-headless"}) == 1
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q needs your help"
-            description: "Quorate cannot repair this replica safely, so it keeps the data and waits. For the cause and the next step, run: kubectl quorate status q --namespace ns"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 1m: the replica is parked because no automatic repair is safe"
+            description: |-
+              Quorate: keeps the data and waits for you
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q has not been ready for 10 minutes"
-            description: "Quorate restarts or replaces a failed member when that is safe, but this one has not recovered. For the cause and the next step, run: kubectl quorate status q --namespace ns"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 10m: the replica is not ready"
+            description: |-
+              Quorate: restarts or replaces a failed member when that is safe
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateReplicasMissing
           expr: count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "ns/q has had too few running pods for 10 minutes"
-            description: "Quorate waits for Kubernetes to start them. To see which are missing and why, run: kubectl quorate status q --namespace ns"
+            summary: "cluster ns/q, for at least 10m: fewer pods are running than desired"
+            description: |-
+              Quorate: waits for Kubernetes to start the missing pods
+              next step: see which pods are missing and why: kubectl quorate status q --namespace ns
         - alert: QuorateChangeTakesLong
           expr: max(quorate_authority{namespace="ns", job="q-headless"}) == 1
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: "A membership change or repair in ns/q has lasted 30 minutes"
-            description: "Quorate is still working on it. To see what it is waiting for, run: kubectl quorate status q --namespace ns"
+            summary: "cluster ns/q, for at least 30m: a membership change or repair has not finished"
+            description: |-
+              Quorate: keeps working on the change
+              next step: see what Quorate is waiting for: kubectl quorate status q --namespace ns
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q: etcd exited more than 3 times in 15 minutes"
-            description: "Quorate restarts it each time. For the cause and the next step, run: kubectl quorate status q --namespace ns"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, in the last 15m: etcd exited more than 3 times"
+            description: |-
+              Quorate: restarts etcd each time
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateControlPlaneKeepsExiting
           expr: changes(quorate_control_plane_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q: the control plane exited more than 3 times in 15 minutes"
-            description: "Quorate restarts it each time. Read its log: kubectl logs q-{{ $labels.replica }} --namespace ns --container control-plane"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, in the last 15m: the control plane exited more than 3 times"
+            description: |-
+              Quorate: restarts the control plane each time
+              next step: look for the cause in the control plane's log: kubectl logs q-{{ $labels.replica }} --namespace ns --container control-plane
         - alert: QuorateCertificateExpires
           expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{namespace="ns", job="q-headless"}) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q: {{ $labels.certificate }}.crt expires within 30 days"
-            description: "New connections will then fail. Quorate keeps trying to renew certificates, but you must replace ca.crt yourself. For the cause and the next step, run: kubectl quorate status q --namespace ns"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, as of the last check: {{ $labels.certificate }}.crt expires within 30 days, after which new connections fail"
+            description: |-
+              Quorate: keeps trying to renew every certificate except ca.crt, which you must replace yourself
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateReportsRefused
           expr: sum by (reason) (increase(quorate_peer_reports_refused_total{namespace="ns", job="q-headless"}[15m])) > 0
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: "The agents of ns/q reject each other's reports ({{ $labels.reason }})"
-            description: "Quorate ignores these reports, which can delay repairs. Check that all pods have the same image and certificate authority: kubectl quorate certificates list q --namespace ns"
+            summary: "cluster ns/q, for at least 15m: the agents are rejecting each other's reports ({{ $labels.reason }})"
+            description: |-
+              Quorate: ignores these reports, which can delay repairs
+              next step: check that all pods use the same image, then compare their CAs: kubectl quorate certificates list q --namespace ns
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{namespace="ns", job="q-headless",rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
-            summary: "Another program changed or deleted the cluster record of ns/q"
-            description: "Quorate has written it again. Exclude the ConfigMap q-record from GitOps and restore tools, or set quorate.admissionPolicy.enabled: true."
+            summary: "cluster ns/q, in the last 15m: another program changed or deleted the cluster record"
+            description: |-
+              Quorate: restores the record each time
+              next step: exclude this ConfigMap from GitOps and restore tools, or set quorate.admissionPolicy.enabled to true; its metadata may name the tool: kubectl get configmap q-record --namespace ns --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "Replica {{ $labels.replica }} of ns/q gets no reports from other agents"
-            description: "Quorate keeps etcd running, but may not notice a volume that was rolled back. Check that the pods can reach each other on port 2382, and read the log: kubectl logs q-{{ $labels.replica }} --namespace ns"
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 5m: the agent is receiving no reports from the other agents"
+            description: |-
+              Quorate: keeps etcd running, but may not detect a volume that was rolled back
+              next step: check that the pods can reach each other on port 2382, and read the agent's log: kubectl logs q-{{ $labels.replica }} --namespace ns
 ---
 # Source: quorate/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -1095,8 +1119,8 @@ spec:
       interval: 30s
 ---
 # Source: quorate/templates/admissionpolicy.yaml
-# Any account with the right to write ConfigMaps and Leases in this namespace, such as that of an operator that
-# elects its leader by one, could otherwise change the cluster record and take authority over the members.
+# Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
+# uses leader election) could change the cluster record and take control of the membership.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1128,11 +1152,11 @@ spec:
     - name: not-the-agents
       expression: request.userInfo.username != 'system:serviceaccount:ns:q'
   validations:
-    # A person deletes both to begin anew, and Kubernetes' own controllers empty a namespace that is deleted.
+    # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
     - expression: >-
         request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
         request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
-      message: only the agents of ns/q write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
+      message: only the agents of ns/q may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
       reason: Forbidden
 ---
 # Source: quorate/templates/admissionpolicy.yaml

@@ -53,7 +53,7 @@ spec:
       ports:
       - port: 2379
   egress:
-    # What every pod needs: DNS, the others, and the API server, whose address a policy cannot name.
+    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
     - to:
         - podSelector:
@@ -154,7 +154,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
 rules:
-  # How many replicas are wanted, and under which policy.
+  # The desired replica count and the pod management policy.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
@@ -167,7 +167,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Authority over the membership.
+  # The Lease that lets one agent at a time change the membership.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [q-authority]
@@ -193,7 +193,7 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The authority that signs etcd's certificates.
+  # The CA that signs etcd's certificates.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]
@@ -260,7 +260,7 @@ spec:
       targetPort: agent
 ---
 # Source: quorate/templates/services.yaml
-# For clients: only replicas that serve.
+# For clients: routes only to ready replicas.
 apiVersion: v1
 kind: Service
 metadata:
@@ -337,7 +337,7 @@ spec:
         tier: store
     spec:
       serviceAccountName: q
-      # The account's token is for the agent's container alone, which mounts it below.
+      # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
       # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.

@@ -129,7 +129,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
 rules:
-  # How many replicas are wanted, and under which policy.
+  # The desired replica count and the pod management policy.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
@@ -142,7 +142,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Authority over the membership.
+  # The Lease that lets one agent at a time change the membership.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [q-authority]
@@ -168,7 +168,7 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The authority that signs etcd's certificates.
+  # The CA that signs etcd's certificates.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]
@@ -235,7 +235,7 @@ spec:
       targetPort: agent
 ---
 # Source: quorate/templates/services.yaml
-# For clients: only replicas that serve.
+# For clients: routes only to ready replicas.
 apiVersion: v1
 kind: Service
 metadata:
@@ -306,7 +306,7 @@ spec:
         kubectl.kubernetes.io/default-container: quorate
     spec:
       serviceAccountName: q
-      # The account's token is for the agent's container alone, which mounts it below.
+      # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
       # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.

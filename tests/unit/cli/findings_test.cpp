@@ -62,7 +62,8 @@ TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
     EXPECT_EQ(merged()["phase"], "degraded");
     EXPECT_TRUE(merged()["parked"].is_null());
     EXPECT_THAT(printed(), Not(HasSubstr("quorum")));
-    EXPECT_THAT(printed(), HasSubstr("replica 2, since 1970-01-01T00:15:40Z: it is cut off"));
+    EXPECT_THAT(printed(),
+                HasSubstr("replica 2, since 1970-01-01T00:15:40Z: the replica is cut off"));
 }
 
 TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
@@ -120,7 +121,7 @@ TEST_F(Problems, LongWorkSaysHowFarItIs) {
     agents[1].space.phase = SpacePhase::wanting;
     EXPECT_THAT(
         printed(),
-        HasSubstr("etcd refuses writes\n  Quorate: makes room: defragments member 2 of 3\n"));
+        HasSubstr("etcd refuses writes\n  Quorate: frees space: defragments member 2 of 3\n"));
     MemberStatus learner = test::learner_status(2);
     learner.applied = LogIndex{7};
     learner.index = LogIndex{9000};

@@ -37,7 +37,7 @@ TEST(KubectlWords, AMissingRightIsNamedWithVerbAndResource) {
     EXPECT_EQ(failure.kind, FailureKind::refused);
     EXPECT_EQ(failure.what,
               "User \"eve\" cannot create resource \"pods/exec\" in API group \"\" in the "
-              "namespace \"prod\"; ask for a role with this verb on this resource");
+              "namespace \"prod\"; you need an RBAC role that allows this verb on this resource");
 }
 
 TEST(KubectlWords, WhatCannotBeDoneIsNoMissingRight) {
@@ -99,7 +99,7 @@ Json running(const std::string& name) {
 
 TEST(KubectlPods, OnlyARunningContainerIsAsked) {
     EXPECT_EQ(trouble_of(running("db-0")), "");
-    EXPECT_EQ(trouble_of(nullptr), "there is no pod");
+    EXPECT_EQ(trouble_of(nullptr), "the pod does not exist");
     EXPECT_EQ(trouble_of(pod(
                   "db-0", "Running",
                   {{"waiting", {{"reason", "CrashLoopBackOff"}, {"message", "back-off 10s"}}}})),
@@ -205,7 +205,8 @@ std::vector<PodReply> two_of_three() {
         const std::string name = "db-" + std::to_string(i);
         replies.push_back({{Ordinal{i}, name, running(name)}, own_answer(i).dump()});
     }
-    replies.push_back({{Ordinal{2}, "db-2", nullptr}, unavailable("there is no pod", "db-2")});
+    replies.push_back(
+        {{Ordinal{2}, "db-2", nullptr}, unavailable("the pod does not exist", "db-2")});
     return replies;
 }
 
@@ -220,7 +221,7 @@ TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
               "db-2  no     voter   voting   a2         3.6.16  -          -\n");
     EXPECT_EQ(render_verdict(picture, db),
               "db is degraded: 2 of 3 ready, epoch 1, record 9\n"
-              "db-2 does not answer: there is no pod\n");
+              "db-2 does not answer: the pod does not exist\n");
 }
 
 TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
@@ -234,8 +235,10 @@ TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
 TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
     std::vector<PodReply> replies = two_of_three();
     Json answer = own_answer(0);
-    answer[0]["self"]["control_plane"] = {
-        {"running", true}, {"pid", 7}, {"exits", 2}, {"last_exit", "ended by itself, signal 9"}};
+    answer[0]["self"]["control_plane"] = {{"running", true},
+                                          {"pid", 7},
+                                          {"exits", 2},
+                                          {"last_exit", "exited unexpectedly, signal 9"}};
     replies[0].said = answer.dump();
     // Kubernetes sorts the containers by name.
     Json& containers = replies[0].pod.object["status"]["containerStatuses"];
@@ -323,9 +326,9 @@ TEST(KubectlMembers, AMemberInOnlyOneOfTheTwoIsNamed) {
               "db-2  -       a2        -        -\n"
               "db-4  b4      -         learner  https://db-4.h:2380\n"
               "lineage L, epoch 1, record 0\n"
-              "db-1: the record and etcd's list have different identities\n"
-              "db-2: the record has it, etcd's list does not\n"
-              "db-4: etcd's list has it, the record does not\n");
+              "db-1: the cluster record and etcd's member list have different identities for it\n"
+              "db-2: in the cluster record, but not in etcd's member list\n"
+              "db-4: in etcd's member list, but not in the cluster record\n");
 }
 
 TEST(KubectlMembers, AReplicaThatIsNoMemberIsNotListed) {
@@ -336,8 +339,8 @@ TEST(KubectlMembers, AReplicaThatIsNoMemberIsNotListed) {
 
 TEST(KubectlMembers, AMissingListIsNoDifference) {
     const std::string text = render_roster(roster_of("db", nullptr, record_of_three()));
-    EXPECT_NE(text.find("etcd's list is not known"), std::string::npos);
-    EXPECT_EQ(text.find("does not"), std::string::npos) << text;
+    EXPECT_NE(text.find("etcd's member list is unavailable"), std::string::npos);
+    EXPECT_EQ(text.find("but not in"), std::string::npos) << text;
 }
 
 // --- Policy --------------------------------------------------------------------------------------
@@ -385,7 +388,7 @@ TEST(KubectlPolicy, APodThatIsAnotherOrWasRestartedIsLost) {
     now[1] = before[1];
     now[1]["metadata"]["uid"] = "another";
     EXPECT_EQ(lost_of(kept, now), "db-1 was replaced by a new pod");
-    EXPECT_EQ(lost_of(kept, {before[0]}), "db-1 is gone");
+    EXPECT_EQ(lost_of(kept, {before[0]}), "db-1 no longer exists");
 }
 
 TEST(KubectlPolicy, APodIsTakenOverWhenTheNewSetControlsIt) {

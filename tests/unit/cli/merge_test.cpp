@@ -99,15 +99,16 @@ TEST(Merge, AReplicaThatOnePeerCannotLookUpDoesNotResolve) {
     EXPECT_EQ(render_status(merge({}, answers), Colour::none).find("DNS"), std::string::npos);
     answers[2]["view"]["members"][1]["resolves"] = false;
     const std::string text = render_status(merge({}, answers), Colour::none);
-    EXPECT_NE(text.find("DNS does not resolve for other replicas: quorate-1\n"), std::string::npos)
+    EXPECT_NE(text.find("other replicas cannot resolve the DNS name of: quorate-1\n"),
+              std::string::npos)
         << text;
 }
 
 TEST(Merge, AReplicaWithAnEtcdThatDoesNotStayUpIsNamedWithTheReason) {
     std::vector<Json> answers{answer(0, 3), answer(1, 3), answer(2, 3)};
-    answers[1]["self"]["etcd_exit"] = "etcd ended with status 1: discovery failed";
+    answers[1]["self"]["etcd_exit"] = "etcd exited with status 1: discovery failed";
     const std::string text = render_status(merge({}, answers), Colour::none);
-    EXPECT_NE(text.find("quorate-1: etcd ended with status 1: discovery failed\n"),
+    EXPECT_NE(text.find("quorate-1: etcd exited with status 1: discovery failed\n"),
               std::string::npos)
         << text;
 }

@@ -97,12 +97,13 @@ TEST(Status, CertificatesAreReportedByTheOwnAgent) {
 TEST(Status, AControlPlaneIsReportedByTheOwnAgentWhereOneIsWanted) {
     EXPECT_TRUE(status_from(state_of_three(), {})["self"]["control_plane"].is_null());
     StatusExtras extras;
-    extras.control_plane = ControlPlaneReport{true, 88, 2, "ended by itself, signal 9"};
+    extras.control_plane = ControlPlaneReport{true, 88, 2, "exited unexpectedly, signal 9"};
     Json json = status_from(state_of_three(), extras);
-    EXPECT_EQ(json["self"]["control_plane"], (Json{{"running", true},
-                                                   {"pid", 88},
-                                                   {"exits", 2},
-                                                   {"last_exit", "ended by itself, signal 9"}}));
+    EXPECT_EQ(json["self"]["control_plane"],
+              (Json{{"running", true},
+                    {"pid", 88},
+                    {"exits", 2},
+                    {"last_exit", "exited unexpectedly, signal 9"}}));
     extras.control_plane = ControlPlaneReport{};
     json = status_from(state_of_three(), extras);
     EXPECT_EQ(json["self"]["control_plane"]["running"], false);
@@ -117,7 +118,7 @@ TEST(Status, AnEtcdThatDoesNotStayUpSaysHowItEnded) {
     EXPECT_TRUE(status_from(state, {})["self"]["etcd_exit"].is_null()) << "it was asked to stop";
     state.process.failures = 1;
     EXPECT_EQ(status_from(state, {})["self"]["etcd_exit"],
-              "etcd ended with status 1: discovery failed");
+              "etcd exited with status 1: discovery failed");
 }
 
 TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
@@ -132,9 +133,9 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     const Json self = status_from(state_of_three(), extras)["self"];
     EXPECT_EQ(self["set_aside"]["kept"][0]["epoch"], 2);
     EXPECT_EQ(cli::render_set_aside(Json::array({self})),
-              "quorate-0: former data is kept in " + kept.path.string() +
-                  " and 1 more, 6.0 MiB; see quorate set-aside list\n"
-                  "quorate-0: deleted the former data " +
+              "quorate-0: old data is kept in " + kept.path.string() +
+                  " and 1 more, 6.0 MiB; see quorate set-aside list\nquorate-0: deleted the "
+                  "old data " +
                   kept.path.string() + ": the volume was full\n");
     EXPECT_EQ(cli::render_set_aside(Json::array({status_from(state_of_three(), {})["self"]})), "");
 }
@@ -172,7 +173,7 @@ TEST(Status, WithoutQuorumAndDnsTheNextStepIsToMendDns) {
     extras.latest[1].unresolved = extras.latest[2].unresolved = true;
     const Json view = status_from(state, extras)["view"];
     EXPECT_EQ(view["parked"]["next_step"],
-              "fix DNS first: replica 0 cannot look up quorate-1, quorate-2");
+              "fix DNS first: replica 0 cannot resolve quorate-1, quorate-2");
     EXPECT_EQ(view["members"][0]["resolves"], true);
     EXPECT_EQ(view["members"][1]["resolves"], false);
 }

@@ -38,9 +38,29 @@ std::string resources_value_of(const std::string& container_name) {
                                              : "controlPlane.statefulSet.resources";
 }
 
+struct ResourceValue {
+    std::string container;
+    std::string resource;  // "limits.cpu"
+    std::string amount;
+};
+
+// For the step: the next helm upgrade would undo a change that kubectl made.
+std::string kept_in_values(const std::vector<ResourceValue>& values) {
+    std::string text;
+    for (const auto& [name, resource, amount] : values)
+        text +=
+            (text.empty() ? "" : ",") + resources_value_of(name) + "." + resource + "=" + amount;
+    return " now, and keep it in your Helm values (" + text + ")";
+}
+
+void and_then(Words& command, const Words& next) {
+    if (!command.empty()) command.emplace_back("&&");
+    command.insert(command.end(), next.begin(), next.end());
+}
+
 // From "must specify limits.cpu for: control-plane,quorate; requests.cpu for: control-plane".
-Words values_required_by(const std::string& message) {
-    Words values;
+std::vector<ResourceValue> values_required_by(const std::string& message) {
+    std::vector<ResourceValue> values;
     std::istringstream words(message);
     std::string previous;
     for (std::string word, containers; words >> word; previous = word) {
@@ -50,8 +70,7 @@ Words values_required_by(const std::string& message) {
         const char* amount =
             resource.ends_with("cpu") ? (limit ? "1" : "100m") : (limit ? "4Gi" : "256Mi");
         for (const char* name : {"quorate", "control-plane"})
-            if (mentions(containers, name))
-                values.push_back(resources_value_of(name) + "." + resource + "=" + amount);
+            if (mentions(containers, name)) values.push_back({name, resource, amount});
     }
     return values;
 }
@@ -88,14 +107,13 @@ class Inquiry {
             message.erase(0, at + preamble.size());
         Cause cause{"Kubernetes cannot create the pod: " + message,
                     text_field(event, "/firstTimestamp"),
-                    "change the values or the policy that this message names",
+                    "change the Helm values, or the policy named in this message",
                     by_kubectl({"describe", "statefulset", cluster_.name()})};
         const std::string sizes =
             "controlPlane.statefulSet.resources or .persistence.volumeClaim.size";
-        if (const Words values = values_required_by(message); !values.empty()) {
-            cause.step =
-                "set the resources that the quota requires (CHART is the chart you installed)";
-            cause.command = by_helm(values);
+        if (const auto values = values_required_by(message); !values.empty()) {
+            cause.step = "set the values that the quota requires" + kept_in_values(values);
+            cause.command = to_set(values);
         } else if (mentions(message, "exceeded quota")) {
             cause.step = "raise the namespace's quota, or lower " + sizes;
             cause.command = by_kubectl({"describe", "resourcequota"});
@@ -138,7 +156,7 @@ class Inquiry {
             Json event = last_event(claim, {"ProvisioningFailed", "FailedBinding"});
             if (event.is_null()) event = last_event(claim, {"ExternalProvisioning"});
             const std::string storage_class = text_field(claim, "/spec/storageClassName");
-            return Cause{"the claim " + name + " has no volume" +
+            return Cause{"the PersistentVolumeClaim " + name + " has no volume" +
                              (event.is_null() ? "" : ": " + text_field(event, "/message")),
                          text_field(claim, "/metadata/creationTimestamp"),
                          storage_class.empty()
@@ -207,10 +225,13 @@ class Inquiry {
             return Cause{what, at, "request more memory for this container",
                          by_kubectl({"describe", "pod", pod.name})};
         const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
+        const std::vector<ResourceValue> raised{{name, "limits.memory", twice}};
+        Words command = to_set(raised);
+        // A StatefulSet does not roll out a change while its pods are not ready.
+        if (text_field(condition_named(pod.object, "Ready"), "/status") != "True")
+            and_then(command, by_kubectl({"delete", "pod", pod.name}));
         return Cause{what + "; its limit is " + limit, at,
-                     "raise the limit, then delete the pod if it is not ready (CHART is the chart "
-                     "you installed)",
-                     by_helm({resources_value_of(name) + ".limits.memory=" + twice})};
+                     "raise the limit" + kept_in_values(raised), command};
     }
 
     std::optional<Cause> crashing(const Pod& pod, const Json& state) const {
@@ -260,17 +281,14 @@ class Inquiry {
         return words;
     }
 
-    // A release does not record where its chart came from.
-    Words by_helm(const Words& values) const {
-        Words words{"helm", "upgrade", cluster_.name(), "CHART", "--namespace", cluster_.space()};
-        for (std::size_t i = 0; i + 1 < flags_.size(); ++i) {
-            if (flags_[i] == "--context")
-                words.insert(words.end(), {"--kube-context", flags_[i + 1]});
-            if (flags_[i] == "--kubeconfig") words.insert(words.end(), {flags_[i], flags_[i + 1]});
+    // Not by helm: a release does not record where its chart came from.
+    Words to_set(const std::vector<ResourceValue>& values) const {
+        Words words;
+        for (auto [name, resource, amount] : values) {
+            resource[resource.find('.')] = '=';
+            and_then(words, by_kubectl({"set", "resources", "statefulset", cluster_.name(),
+                                        "--containers=" + name, "--" + resource + "=" + amount}));
         }
-        words.emplace_back("--reuse-values");
-        for (const std::string& value : values)
-            words.insert(words.end(), {"--set", value});
         return words;
     }
 

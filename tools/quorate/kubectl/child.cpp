@@ -86,7 +86,7 @@ Result<Ran> run(const Child& child, Span deadline) {
     const Memory out("out");
     const Memory err("err");
     if (in.fd() < 0 || out.fd() < 0 || err.fd() < 0 || !in.fill(child.input))
-        return refused("no memory for its output: " + last_error(), program);
+        return refused("cannot allocate memory for its output: " + last_error(), program);
     std::vector<std::string> words = child.command;
     std::vector<char*> arguments;
     for (std::string& word : words)
@@ -104,12 +104,12 @@ Result<Ran> run(const Child& child, Span deadline) {
     ::posix_spawn_file_actions_destroy(&actions);
     if (error != 0)
         return refused("cannot be started (" + std::generic_category().message(error) +
-                           "); name a working kubectl with --kubectl PATH",
+                           "); specify a working kubectl with --kubectl PATH",
                        program);
     const bool ended = ends_in_time(pid, deadline);
     if (!ended) ::kill(pid, SIGKILL);
     const int status = reap(pid);
-    if (!ended) return unavailable("no answer in " + host::to_text(deadline), program);
+    if (!ended) return unavailable("timed out after " + host::to_text(deadline), program);
     return Ran{status, out.content(), err.content()};
 }
 

@@ -73,18 +73,17 @@ void add_target_as(const std::string& name, const Verb& verb, CommonArguments& a
         [&arguments](const std::string& value) {
             arguments.passed.emplace_back("--namespace", value);
         },
-        "as for kubectl");
+        "same as in kubectl");
     for (const char* flag : passed_on)
         verb.add_option(
             flag,
             [&arguments, flag](const std::string& value) {
                 arguments.passed.emplace_back(flag, value);
             },
-            "as for kubectl");
+            "same as in kubectl");
     verb.add_option("--kubectl", arguments.program,
                     "kubectl binary; default: $KUBECTL, then kubectl from PATH");
-    verb.add_option(arguments.timeout_flag, arguments.timeout,
-                    "how long one call of kubectl may take")
+    verb.add_option(arguments.timeout_flag, arguments.timeout, "timeout for each kubectl call")
         .show_default();
 }
 
@@ -155,7 +154,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     if (!found) {
         const std::string there = all.empty()
                                       ? "this namespace has none; choose another with --namespace"
-                                      : "there are: " + names_of(all);
+                                      : "available: " + names_of(all);
         return tl::unexpected(fail(
             Exit::usage, arguments.name.empty()
                              ? "specify a Quorate StatefulSet: " + there

@@ -47,7 +47,8 @@ std::uint16_t port_in(const std::string& line) {
 
 Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command, Span deadline) {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return refused("no pipe for its output", command.front());
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+        return refused("cannot create a pipe for its output", command.front());
     std::vector<char*> arguments;
     for (std::string& word : command)
         arguments.push_back(word.data());
@@ -69,7 +70,7 @@ Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command
     const std::string said = first_line(ends[0], deadline);
     forward->port_ = port_in(said);
     if (forward->port_ == 0) {
-        if (said.empty()) return unavailable("no answer in time", "kubectl port-forward");
+        if (said.empty()) return unavailable("timed out", "kubectl port-forward");
         return tl::unexpected(failure_in(said, "kubectl port-forward"));
     }
     return forward;

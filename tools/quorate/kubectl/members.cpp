@@ -22,13 +22,13 @@ const Words list_members = {"etcdctl", "--endpoints=https://127.0.0.1:2379", "me
 Failure in_time(Failure failure) {
     if (failure.what.find("context deadline exceeded") == std::string::npos) return failure;
     return {FailureKind::unavailable,
-            "etcd did not list its members in time, as when quorum is lost; see quorate status",
+            "etcd did not list its members in time, so quorum may be lost; see quorate status",
             failure.where};
 }
 
 // The member list that a quorum confirms: etcdctl asks linearizably, so any member can answer.
 Result<Json> list_of(const Cluster& cluster) {
-    Failure last{FailureKind::unavailable, "there is no pod to ask", cluster.name()};
+    Failure last{FailureKind::unavailable, "there is no pod to query", cluster.name()};
     for (const Pod& pod : cluster.pods()) {
         auto text = cluster.exec(pod, list_members);
         if (text) {

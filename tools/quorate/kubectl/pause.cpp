@@ -14,14 +14,14 @@ namespace quorate::cli::kubectl {
 std::string loses_data(const Json& statefulset) {
     const Json& spec = statefulset["spec"];
     if (spec.value("/persistentVolumeClaimRetentionPolicy/whenScaled"_json_pointer, "") == "Delete")
-        return "its claims are deleted with their pods "
+        return "its PersistentVolumeClaims would be deleted with the pods "
                "(persistentVolumeClaimRetentionPolicy.whenScaled); set that to Retain first";
     for (const Json& volume : spec.value("/template/spec/volumes"_json_pointer, Json::array()))
         if (volume["name"] == "data" &&
             (volume.contains("emptyDir") || volume.contains("ephemeral")))
-            return "its data is deleted with its pods, which have no claims; save a snapshot, and "
-                   "install it anew with controlPlane.statefulSet.persistence.volumeClaim.enabled: "
-                   "true";
+            return "its pods have no PersistentVolumeClaims, so their data would be lost; save a "
+                   "snapshot, then reinstall with "
+                   "controlPlane.statefulSet.persistence.volumeClaim.enabled: true";
     return {};
 }
 
@@ -35,16 +35,16 @@ Exit pause(const CommonArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     if (cluster->replicas() == 0) {
-        std::cout << cluster->name() << " is paused already" << std::endl;
+        std::cout << cluster->name() << " is already paused" << std::endl;
         return Exit::ok;
     }
     if (const std::string why = loses_data(cluster->statefulset()); !why.empty())
-        return fail(Exit::refused, cluster->name() + " is not paused: " + why);
+        return fail(Exit::refused, cluster->name() + " cannot be paused: " + why);
     const auto scaled = cluster->scale(
         cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
     if (!scaled) return print_failure(scaled.error(), cluster->spoken());
-    std::cout << cluster->name() << " pauses: its " << cluster->replicas()
-              << " replicas stop, members and data stay; continue with "
+    std::cout << cluster->name() << " is pausing: its " << cluster->replicas()
+              << " replicas will stop, members and data are kept; resume with "
               << cluster->command("resume") << std::endl;
     return Exit::ok;
 }
@@ -68,14 +68,15 @@ Exit resume(const ResumeArguments& arguments) {
     const auto replicas =
         arguments.replicas ? arguments.replicas : remembered_in(cluster->statefulset());
     if (!replicas)
-        return fail(Exit::usage, cluster->name() +
-                                     " was not paused by this command; say how many there were "
-                                     "with --replicas (kubectl quorate members shows it): fewer "
-                                     "would remove members");
+        return fail(
+            Exit::usage,
+            cluster->name() +
+                " was not paused by this command; pass the previous replica count with --replicas "
+                "(see kubectl quorate members): a lower count would remove members");
     const auto scaled =
         cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
     if (!scaled) return print_failure(scaled.error(), cluster->spoken());
-    std::cout << cluster->name() << " goes on with " << *replicas << " replicas" << std::endl;
+    std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return Exit::ok;
 }
 
@@ -83,7 +84,7 @@ Exit resume(const ResumeArguments& arguments) {
 
 void add_pause(const Verb& program) {
     auto arguments = std::make_shared<ResumeArguments>();
-    const Verb pausing = program.add_verb("pause", "stops all replicas; members and data stay");
+    const Verb pausing = program.add_verb("pause", "stops all replicas; members and data are kept");
     add_target(pausing, *arguments);
     pausing.runs([arguments] { return pause(*arguments); });
     const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");

@@ -43,10 +43,9 @@ Json pod_json(const PodReply& reply, const Json& answer, const Spoken& spoken) {
             {"restarts", restarts_in(object)},
             {"created_at", at("/metadata/creationTimestamp")},
             {"answers", !answer.is_null()},
-            {"silent_because", reply.said ? answer.is_null() ? Json("its answer has an "
-                                                                    "unknown form")
-                                                             : Json()
-                                          : Json(silent)}};
+            {"silent_because",
+             reply.said ? answer.is_null() ? Json("its response has an unknown format") : Json()
+                        : Json(silent)}};
 }
 
 std::string pod_phase(const Json& pod) {

@@ -64,10 +64,11 @@ std::string policy_refusal(const Json& statefulset) {
     // A StatefulSet that is created again continues the rollout. Pods that the rollout restarts
     // would then look like pods that this command restarted.
     if (status.value("currentRevision", "") != status.value("updateRevision", ""))
-        return "a rollout is under way; wait until kubectl rollout status says that it is done";
+        return "a rollout is in progress; wait until kubectl rollout status reports that it is "
+               "complete";
     if (statefulset["metadata"].value("generation", std::int64_t{0}) !=
         status.value("observedGeneration", std::int64_t{0}))
-        return "its last change has not been seen by the controller yet; try again";
+        return "the StatefulSet controller has not observed the latest change yet; try again";
     return "";
 }
 
@@ -82,7 +83,7 @@ std::vector<Kept> kept_in(const std::vector<Json>& pods) {
 std::string lost_of(const std::vector<Kept>& before, const std::vector<Json>& now) {
     for (const Kept& kept : before) {
         const Json* pod = find(now, kept.name);
-        if (pod == nullptr) return kept.name + " is gone";
+        if (pod == nullptr) return kept.name + " no longer exists";
         if ((*pod)["metadata"]["uid"] != kept.uid) return kept.name + " was replaced by a new pod";
         if (restarts_of(*pod) != kept.restarts) return kept.name + " was restarted";
     }

@@ -24,19 +24,20 @@ std::string in_kubernetes(const std::string& policy) {
 void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
                 const std::vector<Kept>& kept) {
     const std::string policy = in_kubernetes(arguments.policy);
-    std::cout << cluster.name() << " goes from "
+    std::cout << cluster.name() << " will change from "
               << cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") << " to "
               << policy << ":\n"
-              << "  1. it is written to a file in " << arguments.save << "\n"
+              << "  1. the StatefulSet is saved to a file in " << arguments.save << "\n"
               << "  2. it is deleted without its pods\n"
-              << "  3. it is created again with " << policy << ", and takes the pods over\n"
-              << "  4. these pods are checked: each must be the same, without a restart:";
+              << "  3. it is created again with " << policy << ", and adopts the pods\n"
+              << "  4. these pods are checked to confirm that none was replaced or restarted:";
     for (const Kept& one : kept)
         std::cout << " " << one.name;
     std::cout << "\nThen set controlPlane.statefulSet.scheduling.podManagementPolicy: " << policy
-              << " in the release's values:\nwith the old one the next helm upgrade is refused.\n"
-              << "To do it:\n  " << cluster.command("policy " + arguments.policy) << " --apply "
-              << policy_token(cluster.statefulset(), policy) << std::endl;
+              << " in the release's values:\n"
+                 "with the old value, the next helm upgrade will fail.\n"
+              << "To apply this plan:\n  " << cluster.command("policy " + arguments.policy)
+              << " --apply " << policy_token(cluster.statefulset(), policy) << std::endl;
 }
 
 Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments) {
@@ -72,7 +73,7 @@ Exit policy(const PolicyArguments& arguments) {
 void add_policy(const Verb& program) {
     auto arguments = std::make_shared<PolicyArguments>();
     const Verb verb = program.add_verb(
-        "policy", "moves the StatefulSet to another podManagementPolicy; pods keep running");
+        "policy", "changes the StatefulSet's podManagementPolicy; pods keep running");
     for (const char* name : {"parallel", "ordered"}) {
         const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
         add_target(to, *arguments);

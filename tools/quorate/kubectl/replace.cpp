@@ -35,7 +35,7 @@ Result<void> write_down(const std::filesystem::path& file, const std::string& te
     const auto cannot = [&file](const char* what) {
         return refused(std::string("cannot ") + what + ": " +
                            std::generic_category().message(errno) +
-                           "; nothing was changed; name another directory with --save",
+                           "; nothing was changed; specify another directory with --save",
                        file);
     };
     const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -76,14 +76,15 @@ Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
         return !lost.empty() || all_owned(kept, now, (*statefulset)["metadata"]["uid"]);
     });
     if (!lost.empty())
-        return fail(Exit::failed,
-                    lost + ": something restarted it meanwhile; see " + cluster.command("status"));
+        return fail(Exit::failed, lost +
+                                      ": something else restarted the pod during the change; see " +
+                                      cluster.command("status"));
     if (!owned)
-        return fail(Exit::timed_out, cluster.name() +
-                                         " has not taken all pods over yet; see kubectl describe "
-                                         "statefulset " +
-                                         cluster.name() + cluster.spoken().flags);
-    std::cout << "all " << kept.size() << " pods are the same and kept running" << std::endl;
+        return fail(Exit::timed_out,
+                    cluster.name() +
+                        " has not adopted all pods yet; see kubectl describe statefulset " +
+                        cluster.name() + cluster.spoken().flags);
+    std::cout << "all " << kept.size() << " pods kept running without a restart" << std::endl;
     return Exit::ok;
 }
 
@@ -108,8 +109,8 @@ tl::expected<Replacement, Exit> prepare_replacement(const Cluster& cluster, cons
                                                     const std::filesystem::path& dir) {
     if (auto can = can_be_created(cluster, object); !can)
         return tl::unexpected(fail(
-            Exit::refused, "nothing was changed: the StatefulSet could not be created again: " +
-                               text_of(can.error())));
+            Exit::refused,
+            "nothing was changed: recreating the StatefulSet would fail: " + text_of(can.error())));
     const std::string uid = cluster.statefulset()["metadata"]["uid"];
     const std::filesystem::path file = dir / (cluster.name() + "-statefulset-" + uid + ".json");
     if (auto saved = write_down(file, json_lines(object) + "\n"); !saved)
@@ -136,7 +137,7 @@ Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement,
     });
     if (!gone)
         return fail(Exit::timed_out, "the deletion did not finish in " + quorate::to_text(wait) +
-                                         "; once it has: " + put_back);
+                                         "; once it finishes, run: " + put_back);
     std::cout << "deleted the StatefulSet without its pods" << std::endl;
     std::string refusal;
     const bool created = eventually(until, [&] {
@@ -148,8 +149,8 @@ Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement,
     });
     if (!created)
         return fail(Exit::failed, cluster.name() +
-                                      " is deleted and was not created again: " + refusal +
-                                      "; its pods keep running; put it back: " + put_back);
+                                      " was deleted but could not be recreated: " + refusal +
+                                      "; its pods keep running; to recreate it, run: " + put_back);
     std::cout << "created the new StatefulSet" << std::endl;
     return verify(cluster, kept_in(objects_of(cluster.pods())), until);
 }

@@ -83,7 +83,7 @@ class Resize {
         if (claim == nullptr) return refuse("it has no volume claim template named data");
         const Bytes before = size_at(*claim, requested_storage);
         if (size_ < before)
-            return refuse("its volumes have " + text_field(*claim, requested_storage) +
+            return refuse("its volumes are already " + text_field(*claim, requested_storage) +
                           ", and Kubernetes cannot shrink a volume");
         if (const auto tried = patch_claims("--dry-run=server"); !tried) {
             const std::string& why = tried.error().what;
@@ -118,7 +118,7 @@ class Resize {
     Exit enlarge_claims() const {
         if (const auto patched = patch_claims("--dry-run=none"); !patched)
             return print_failure(patched.error(), cluster_.spoken());
-        std::cout << "the claims request " << arguments_.storage
+        std::cout << "the PersistentVolumeClaims now request " << arguments_.storage
                   << "; waiting for the storage driver" << std::endl;
         return Exit::ok;
     }
@@ -154,7 +154,7 @@ class Resize {
         if (!now) return now.error();
         if (made_again(now->statefulset()) != made_again(cluster_.statefulset()))
             return fail(Exit::refused,
-                        "the StatefulSet was changed meanwhile; repeat this command");
+                        "the StatefulSet was changed in the meantime; repeat this command");
         return replace_statefulset(*now, replacement, wait_);
     }
 
@@ -163,12 +163,13 @@ class Resize {
         auto now = cluster_.statefulset_now();
         if (!now) return print_failure(now.error(), cluster_.spoken());
         const Json* claim = data_template_in(*now);
-        if (claim == nullptr) return fail(Exit::failed, "the StatefulSet was deleted meanwhile");
+        if (claim == nullptr)
+            return fail(Exit::failed, "the StatefulSet was deleted in the meantime");
         const auto set = cluster_.kubectl(
             {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate",
              "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)});
         if (!set) return print_failure(set.error(), cluster_.spoken());
-        std::cout << "the pods restart one at a time, to give etcd its new quota" << std::endl;
+        std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;
         const bool rolled = eventually(deadline(), [&] {
             now = cluster_.statefulset_now();
             return now && now->is_object() && policy_refusal(*now).empty() &&
@@ -213,7 +214,7 @@ void add_resize(const Verb& program) {
         .required();
     verb.add_option("--save", arguments->save, "directory for a copy of the StatefulSet")
         .show_default();
-    verb.add_option("--wait", arguments->wait, "how long one step may take").show_default();
+    verb.add_option("--wait", arguments->wait, "timeout for each step").show_default();
     verb.runs([arguments] { return resize(*arguments); });
 }
 

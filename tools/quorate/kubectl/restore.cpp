@@ -50,8 +50,8 @@ Result<ClusterRecord> record_there(const Cluster& cluster) {
     if (!record) return tl::unexpected(record.error());
     if (!*record)
         return refused(
-            "has no record of a cluster; to begin one with a snapshot, set "
-            "quorate.beginFrom in the chart",
+            "has no cluster record; to create a cluster from a snapshot, set quorate.beginFrom in "
+            "the chart",
             cluster.name());
     return **record;
 }
@@ -159,9 +159,9 @@ Exit apply(const RestoreArguments& arguments) {
     const std::uint32_t replicas = cluster->replicas();
     if (replicas == 0)
         return fail(Exit::refused,
-                    cluster->name() + " is paused; first: " + cluster->command("resume"));
+                    cluster->name() + " is paused; first run: " + cluster->command("resume"));
     if (const std::string why = loses_data(cluster->statefulset()); !why.empty())
-        return fail(Exit::refused, cluster->name() + " is not paused: " + why);
+        return fail(Exit::refused, cluster->name() + " cannot be paused: " + why);
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));
     if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
     auto prepared = prepare(arguments, *cluster, nullptr, scratch);
@@ -173,7 +173,7 @@ Exit apply(const RestoreArguments& arguments) {
                     "quorate restore plan");
     if (const auto member = forwarded_member(*cluster, scratch.path()))
         plan.served = member->client->status(seconds(10)).revision;
-    std::cout << "sending the snapshot to replica 0; the cluster runs meanwhile" << std::endl;
+    std::cout << "sending the snapshot to replica 0; the cluster is still running" << std::endl;
     if (auto sent = upload(*cluster, plan, scratch); !sent)
         return print_failure(sent.error(), cluster->spoken());
 
@@ -185,11 +185,11 @@ Exit apply(const RestoreArguments& arguments) {
     if (!stopped) return print_failure(stopped.error(), cluster->spoken());
     const auto until = Clock::now() + std::chrono::microseconds(wait->us);
     const std::string go_on = "; when they are gone, " + cluster->command("resume") +
-                              " starts them, and the snapshot is restored";
+                              " starts the replicas and restores the snapshot";
     if (!await(until, [&] { return !has_pods(*cluster); }))
         return fail(Exit::timed_out,
-                    "some pods have not ended after " + host::to_text(*wait) + go_on);
-    std::cout << "restoring, and starting all replicas" << std::endl;
+                    "some pods have not terminated after " + host::to_text(*wait) + go_on);
+    std::cout << "restoring the snapshot and starting all replicas" << std::endl;
     const auto now = cluster->statefulset_now();
     if (!now) return print_failure(now.error(), cluster->spoken());
     const auto started = cluster->scale(*now, replicas, {{replicas_before_pause, nullptr}});
@@ -219,7 +219,7 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
     const Verb verb = program.add_verb("restore", "restores a cluster from a snapshot");
-    const Verb planned = verb.add_verb("plan", "what would change");
+    const Verb planned = verb.add_verb("plan", "shows what a restore would change");
     add_source(planned, *arguments);
     add_formats(planned, *arguments, Formats::machine);
     planned.runs([arguments] { return plan(*arguments); });

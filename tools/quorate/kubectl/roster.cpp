@@ -23,9 +23,9 @@ Json difference_of(const Json& entry, bool list_known) {
     const std::string listed = entry["listed_id"];
     const std::string recorded = entry["recorded_id"];
     if (!list_known || listed == recorded) return nullptr;
-    if (listed.empty()) return "the record has it, etcd's list does not";
-    if (recorded.empty()) return "etcd's list has it, the record does not";
-    return "the record and etcd's list have different identities";
+    if (listed.empty()) return "in the cluster record, but not in etcd's member list";
+    if (recorded.empty()) return "in etcd's member list, but not in the cluster record";
+    return "the cluster record and etcd's member list have different identities for it";
 }
 
 }  // namespace
@@ -78,7 +78,8 @@ std::string render_roster(const Json& roster) {
         if (!entry["difference"].is_null())
             text += entry["name"].get<std::string>() + ": " +
                     entry["difference"].get<std::string>() + "\n";
-    if (roster["list_known"] == false) text += "etcd's list is not known; this is the record\n";
+    if (roster["list_known"] == false)
+        text += "etcd's member list is unavailable; showing the cluster record only\n";
     return text;
 }
 

@@ -25,7 +25,7 @@ struct CreateArguments : CommonArguments {
 
 // `command` prints the snapshot. The hash at its end shows whether all of it has arrived.
 Exit download(const Cluster& cluster, const Pod& pod, const Words& command, const std::string& to) {
-    if (present(to)) return fail(Exit::usage, to + ": exists already");
+    if (present(to)) return fail(Exit::usage, to + ": already exists");
     const Scratch part(to + ".part");
     const FileDescriptor file(
         ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
@@ -33,7 +33,8 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
     if (const auto said = cluster.exec(pod, command, file.get()); !said)
         return print_failure(said.error(), cluster.spoken());
     if (auto whole = revisions::unpack_snapshot(part.path(), to); !whole)
-        return fail(Exit::failed, "arrived incomplete: " + whole.error().what + "; try again");
+        return fail(Exit::failed,
+                    "the download is incomplete: " + whole.error().what + "; try again");
     std::cout << "written to " << to << "; to restore it: etcdutl snapshot restore " << to
               << std::endl;
     return Exit::ok;

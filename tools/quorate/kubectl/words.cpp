@@ -189,19 +189,21 @@ Failure failure_in(const std::string& err, const std::string& where) {
     // namespace "db" (RBAC writes it, k8s.io/apiserver registry of authorizer errors).
     const std::size_t user = whole.find("User \"");
     if (user != std::string::npos && whole.find("\" cannot ", user) != std::string::npos)
-        return {FailureKind::refused,
-                whole.substr(user) + "; ask for a role with this verb on this resource", where};
+        return {
+            FailureKind::refused,
+            whole.substr(user) + "; you need an RBAC role that allows this verb on this resource",
+            where};
     const std::string bare = without_prefix(without_prefix(whole, "error: "), "Error from server ");
     for (const char* silence :
          {"Unable to connect", "connection refused", "was refused - did you specify", "i/o timeout",
           "TLS handshake timeout", "connection reset", "EOF", "no route to host"})
         if (whole.find(silence) != std::string::npos)
             return {FailureKind::unavailable, bare, where};
-    return {FailureKind::refused, bare.empty() ? "ended without an error message" : bare, where};
+    return {FailureKind::refused, bare.empty() ? "failed without an error message" : bare, where};
 }
 
 std::string trouble_of(const Json& pod) {
-    if (!pod.is_object()) return "there is no pod";
+    if (!pod.is_object()) return "the pod does not exist";
     const std::string phase = text_at(pod, "/status/phase");
     const Json none = Json::array();
     for (const char* kind : {"/status/initContainerStatuses", "/status/containerStatuses"})

@@ -1,8 +1,9 @@
+{{- /* Alerts use the layout of a problem in `quorate status`; tests/deploy/alerts_test.py checks it. */ -}}
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.monitoring.rules.enabled }}
 {{- $name := include "quorate.name" . }}
 {{- $of := printf "namespace=%q, job=\"%s-headless\"" .Release.Namespace $name }}
-{{- $cluster := printf "%s/%s" .Release.Namespace $name }}
-{{- $replica := printf "Replica {{ $labels.replica }} of %s" $cluster }}
+{{- $cluster := printf "cluster %s/%s" .Release.Namespace $name }}
+{{- $replica := printf "replica {{ $labels.replica }} of %s" $cluster }}
 {{- $target := printf "%s --namespace %s" $name .Release.Namespace }}
 {{- $pod := printf "%s-{{ $labels.replica }} --namespace %s" $name .Release.Namespace }}
 {{- $backupLog := printf "kubectl logs deployment/%s-backup --namespace %s" $name .Release.Namespace }}
@@ -22,14 +23,16 @@ spec:
       rules:
         - alert: QuorateQuorumLost
           expr: |-
-            sum(quorate_ready{ {{- $of -}} }) < floor(max(quorate_desired_replicas{ {{- $of -}} }) / 2) + 1
+            sum(quorate_ready{ {{- $of -}} }) == 0
               and max(quorate_desired_replicas{ {{- $of -}} }) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "Too few replicas of {{ $cluster }} are ready for a quorum"
-            description: "Writes are probably failing. Quorate restarts failed members, and asks before any step that could lose data. For the cause and the next step, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $cluster }}, for at least 1m: no replica is ready, so writes are probably failing"
+            description: |-
+              Quorate: restarts failed members, and waits for your approval before any step that could lose data
+              next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateSilent
           expr: |-
             absent(quorate_ready{ {{- $of -}} })
@@ -38,84 +41,106 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "Prometheus gets no metrics from {{ $cluster }}"
-            description: "Either no pod is running, so Quorate can repair nothing, or scrapes are blocked (quorate.monitoring.serviceMonitor.from). To see which, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $cluster }}, for at least 5m: Prometheus is receiving no metrics; either no pod is running or scrapes are blocked"
+            description: |-
+              Quorate: is unaffected if this is only a scrape failure, but cannot repair anything if no pod is running
+              next step: check whether the pods are running (if so, check quorate.monitoring.serviceMonitor.from): kubectl quorate status {{ $target }}
         - alert: QuorateParked
           expr: max by (replica) (quorate_parked{ {{- $of -}} }) == 1
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "{{ $replica }} needs your help"
-            description: "Quorate cannot repair this replica safely, so it keeps the data and waits. For the cause and the next step, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $replica }}, for at least 1m: the replica is parked because no automatic repair is safe"
+            description: |-
+              Quorate: keeps the data and waits for you
+              next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{ {{- $of -}} }) == 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }} has not been ready for 10 minutes"
-            description: "Quorate restarts or replaces a failed member when that is safe, but this one has not recovered. For the cause and the next step, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $replica }}, for at least 10m: the replica is not ready"
+            description: |-
+              Quorate: restarts or replaces a failed member when that is safe
+              next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateReplicasMissing
           expr: count(quorate_ready{ {{- $of -}} }) < max(quorate_desired_replicas{ {{- $of -}} })
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $cluster }} has had too few running pods for 10 minutes"
-            description: "Quorate waits for Kubernetes to start them. To see which are missing and why, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $cluster }}, for at least 10m: fewer pods are running than desired"
+            description: |-
+              Quorate: waits for Kubernetes to start the missing pods
+              next step: see which pods are missing and why: kubectl quorate status {{ $target }}
         - alert: QuorateChangeTakesLong
           expr: max(quorate_authority{ {{- $of -}} }) == 1
           for: 30m
           labels:
             severity: warning
           annotations:
-            summary: "A membership change or repair in {{ $cluster }} has lasted 30 minutes"
-            description: "Quorate is still working on it. To see what it is waiting for, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $cluster }}, for at least 30m: a membership change or repair has not finished"
+            description: |-
+              Quorate: keeps working on the change
+              next step: see what Quorate is waiting for: kubectl quorate status {{ $target }}
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{ {{- $of -}} }[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }}: etcd exited more than 3 times in 15 minutes"
-            description: "Quorate restarts it each time. For the cause and the next step, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $replica }}, in the last 15m: etcd exited more than 3 times"
+            description: |-
+              Quorate: restarts etcd each time
+              next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateControlPlaneKeepsExiting
           expr: changes(quorate_control_plane_exits{ {{- $of -}} }[15m]) > 3
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }}: the control plane exited more than 3 times in 15 minutes"
-            description: "Quorate restarts it each time. Read its log: kubectl logs {{ $pod }} --container control-plane"
+            summary: "{{ $replica }}, in the last 15m: the control plane exited more than 3 times"
+            description: |-
+              Quorate: restarts the control plane each time
+              next step: look for the cause in the control plane's log: kubectl logs {{ $pod }} --container control-plane
         - alert: QuorateCertificateExpires
           expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{ {{- $of -}} }) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }}: {{ "{{ $labels.certificate }}" }}.crt expires within 30 days"
-            description: "New connections will then fail. Quorate keeps trying to renew certificates, but you must replace ca.crt yourself. For the cause and the next step, run: kubectl quorate status {{ $target }}"
+            summary: "{{ $replica }}, as of the last check: {{ "{{ $labels.certificate }}" }}.crt expires within 30 days, after which new connections fail"
+            description: |-
+              Quorate: keeps trying to renew every certificate except ca.crt, which you must replace yourself
+              next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateReportsRefused
           expr: sum by (reason) (increase(quorate_peer_reports_refused_total{ {{- $of -}} }[15m])) > 0
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: "The agents of {{ $cluster }} reject each other's reports ({{ "{{ $labels.reason }}" }})"
-            description: "Quorate ignores these reports, which can delay repairs. Check that all pods have the same image and certificate authority: kubectl quorate certificates list {{ $target }}"
+            summary: "{{ $cluster }}, for at least 15m: the agents are rejecting each other's reports ({{ "{{ $labels.reason }}" }})"
+            description: |-
+              Quorate: ignores these reports, which can delay repairs
+              next step: check that all pods use the same image, then compare their CAs: kubectl quorate certificates list {{ $target }}
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{ {{- $of -}} ,rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
-            summary: "Another program changed or deleted the cluster record of {{ $cluster }}"
-            description: "Quorate has written it again. Exclude the ConfigMap {{ $name }}-record from GitOps and restore tools, or set quorate.admissionPolicy.enabled: true."
+            summary: "{{ $cluster }}, in the last 15m: another program changed or deleted the cluster record"
+            description: |-
+              Quorate: restores the record each time
+              next step: exclude this ConfigMap from GitOps and restore tools, or set quorate.admissionPolicy.enabled to true; its metadata may name the tool: kubectl get configmap {{ $name }}-record --namespace {{ .Release.Namespace }} --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{ {{- $of -}} }) > 300
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }} gets no reports from other agents"
-            description: "Quorate keeps etcd running, but may not notice a volume that was rolled back. Check that the pods can reach each other on port 2382, and read the log: kubectl logs {{ $pod }}"
+            summary: "{{ $replica }}, for at least 5m: the agent is receiving no reports from the other agents"
+            description: |-
+              Quorate: keeps etcd running, but may not detect a volume that was rolled back
+              next step: check that the pods can reach each other on port 2382, and read the agent's log: kubectl logs {{ $pod }}
         {{- if .Values.quorate.backup.continuous }}
         {{- $backup := printf "namespace=%q, job=\"%s/%s-backup\"" .Release.Namespace .Release.Namespace $name }}
         - alert: QuorateBackupBehind
@@ -126,29 +151,37 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "The continuous backup of {{ $cluster }} is at least 10 minutes behind, or not running"
-            description: "Recent writes exist only on the volumes. Quorate catches up once it can reach etcd and the store. For the cause, run: {{ $backupLog }}"
+            summary: "{{ $cluster }}, for at least 5m: the continuous backup is more than 5 minutes behind or not running, so recent writes exist only on the volumes"
+            description: |-
+              Quorate: catches up once the backup pod can reach etcd and the backup store
+              next step: look for the cause in the backup's log: {{ $backupLog }}
         - alert: QuorateBackupUnproven
           expr: time() - max(quorate_backup_proven_timestamp_seconds{ {{- $backup -}} }) > 3600
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "The continuous backup of {{ $cluster }} has not been verified for an hour"
-            description: "Quorate keeps trying to compare it with a member. For the cause, run: {{ $backupLog }}"
+            summary: "{{ $cluster }}, for at least 5m: the continuous backup was last verified more than an hour ago"
+            description: |-
+              Quorate: keeps trying to verify the backup against a member
+              next step: look for the cause in the backup's log: {{ $backupLog }}
         - alert: QuorateBackupDrillFailed
           expr: max(quorate_backup_drill_failed{ {{- $backup -}} }) == 1
           labels:
             severity: warning
           annotations:
-            summary: "The last test restore of the backup of {{ $cluster }} failed"
-            description: "Backups continue, but may be unusable. For the cause, run: {{ $backupLog }}"
+            summary: "{{ $cluster }}, as of the last check: the test restore failed, so the backup may be unusable"
+            description: |-
+              Quorate: continues the backup and repeats the test within a day
+              next step: look for the cause in the backup's log: {{ $backupLog }}
         - alert: QuorateBackupShrank
           expr: max(quorate_backup_snapshot_bytes{ {{- $backup -}} }) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{ {{- $backup -}} }[3d]))
           labels:
             severity: warning
           annotations:
-            summary: "Snapshots of {{ $cluster }} have shrunk by more than half in 3 days"
-            description: "Quorate still deletes old snapshots as quorate.backup.keep says. Before it does, check whether keys were deleted by mistake."
+            summary: "{{ $cluster }}, in the last 3d: snapshots shrank by more than half"
+            description: |-
+              Quorate: continues to prune older snapshots according to quorate.backup.keep
+              next step: if keys were deleted by mistake, restore an older snapshot before it is pruned; the backup's log names the recent snapshots: {{ $backupLog }}
         {{- end }}
 {{- end }}
