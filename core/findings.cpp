@@ -165,7 +165,7 @@ std::optional<Finding> of_own_etcd(const State& state) {
         return work(self, {}, "its content may differ from that of the other members",
                     "compares the members' content and replaces any member that differs");
     if (!own.answers) {
-        Finding found = trouble("etcd is running but does not answer", "waits for the agent");
+        Finding found = trouble("etcd is running but does not answer", "waits for etcd to answer");
         // An etcd that starts answers only once it has found a quorum.
         if (!some_member_serves(facts)) found.topic = Topic::member;
         return found;
