@@ -21,7 +21,7 @@ tests:
       - {eval_time: 30m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: []}
       - {eval_time: 59m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: []}
 
-  - name: two of three do not serve
+  - name: a ready replica proves a quorum, whatever the agents of the other two report
     interval: 1m
     input_series:
       - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 0x20}
@@ -31,23 +31,22 @@ tests:
     promql_expr_test:
       - eval_time: 5m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
-        exp_samples: [{labels: '{alertname="QuorateQuorumLost"}', value: 1}]
+        exp_samples: []
       - eval_time: 15m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
-        exp_samples:
-          - {labels: '{alertname="QuorateQuorumLost"}', value: 1}
-          - {labels: '{alertname="QuorateMemberNotReady"}', value: 2}
+        exp_samples: [{labels: '{alertname="QuorateMemberNotReady"}', value: 2}]
 
-  - name: two of three are not there to be asked
+  - name: two of three are gone, so the third is not ready
     interval: 1m
     input_series:
-      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="2"}', values: 1x20}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="2"}', values: 0x20}
       - {series: 'quorate_desired_replicas{namespace="ns", job="q-headless", replica="2"}', values: 3x20}
     promql_expr_test:
       - eval_time: 15m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="QuorateQuorumLost"}', value: 1}
+          - {labels: '{alertname="QuorateMemberNotReady"}', value: 1}
           - {labels: '{alertname="QuorateReplicasMissing"}', value: 1}
 
   - name: no agent answers, and the desired number is unknown
