@@ -79,7 +79,8 @@ std::optional<Records> read(const fs::path& file, std::string& why) {
 
 struct Folded {
     std::size_t records = 0;
-    std::size_t as_then = 0;
+    std::size_t same_decisions = 0;
+    std::size_t as_then = 0;  // the state after the decision is the same too
     std::optional<std::size_t> first_other;
     std::uint64_t digest = 0;
     std::vector<std::string> unread;
@@ -114,10 +115,10 @@ Folded fold(const Records& records) {
             folded.unread.push_back(number + ": its decision");
         Step step = quorate::step(std::move(state), *value(event));
         state = std::move(step.next);
-        if (wire::encode(step.decision) == entry->decision && wire::digest(state) == entry->digest)
-            ++folded.as_then;
-        else if (!folded.first_other)
-            folded.first_other = folded.records;
+        const bool same = wire::encode(step.decision) == entry->decision;
+        if (same) ++folded.same_decisions;
+        if (same && wire::digest(state) == entry->digest) ++folded.as_then;
+        if (!same && !folded.first_other) folded.first_other = folded.records;
     }
     folded.digest = wire::digest(state);
     return folded;
@@ -127,9 +128,9 @@ std::string line_of(const std::string& name, const Folded& folded) {
     char digest[17];
     std::snprintf(digest, sizeof digest, "%016" PRIx64, folded.digest);
     std::string line = name + ": " + std::to_string(folded.records) + " records, " +
-                       std::to_string(folded.as_then) + " decided as then";
+                       std::to_string(folded.same_decisions) + " with the same decision";
     if (folded.first_other) line += " (not " + std::to_string(*folded.first_other) + ")";
-    return line + ", state " + digest;
+    return line + ", " + std::to_string(folded.as_then) + " with the same state too, state " + digest;
 }
 
 std::vector<fs::path> journals_in(const fs::path& folder) {
