@@ -27,6 +27,7 @@
 //     note-term VIA           notes the term that VIA is in
 //     reach-term VIA          makes other members lead until VIA is in the noted term; if it goes
 //                             beyond that, the play is void and is repeated
+//     pass-term VIA           the same, until VIA is in a later term than the noted one
 //     add-learner VIA X, add-voter VIA X, promote VIA X, remove VIA X, move-leader VIA X
 //     put VIA N               N keys, numbered through the scenario, one revision each
 //     put-again VIA N         the first N keys once more

@@ -156,6 +156,7 @@ class Stage {
         if (verb == "lead") return lead(member(words, 1));
         if (verb == "note-term") return note_term(member(words, 1));
         if (verb == "reach-term") return reach_term(member(words, 1));
+        if (verb == "pass-term") return pass_term(member(words, 1));
         if (verb == "heal") return side_.heal();
         if (verb == "partition") return partition(words);
         if (verb == "hold") {
@@ -283,13 +284,10 @@ class Stage {
     }
 
     // Each new leader has a new term, and no member goes back to an older one.
-    void reach_term(std::uint8_t via) {
-        while (fault_.empty() && side_.status(via).term != term_) {
+    void change_leader_until(std::uint8_t via, Term least) {
+        while (fault_.empty()) {
             const MemberStatus status = side_.status(via);
-            if (status.term > term_) {
-                void_ = true;
-                return fail(letter(via) + " is in a later term than was noted");
-            }
+            if (status.term >= least) return;
             const auto next = std::find_if(lives_.begin(), lives_.end(), [&](const auto& one) {
                 return one.second == Life::runs && !side_.ended(one.first) &&
                        ids_[one.first] != status.leader;
@@ -298,6 +296,15 @@ class Stage {
             lead(next->first);
         }
     }
+
+    void reach_term(std::uint8_t via) {
+        change_leader_until(via, term_);
+        if (!fault_.empty() || side_.status(via).term <= term_) return;
+        void_ = true;
+        fail(letter(via) + " is in a later term than was noted");
+    }
+
+    void pass_term(std::uint8_t via) { change_leader_until(via, Term{term_.value + 1}); }
 
     bool all_know(MemberId leader) {
         return std::all_of(lives_.begin(), lives_.end(), [&](const auto& one) {
