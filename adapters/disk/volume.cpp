@@ -254,7 +254,8 @@ Result<void> refuse_without_room(const fs::path& data, const fs::path& directory
     const fs::space_info space = fs::space(directory, error);
     if (error) return failed("check the free space on", error.value(), directory);
     if (space.available >= *used * 2) return {};
-    return refused(std::to_string(*used >> 20) + " MiB must be copied, but only " +
+    return refused("copying " + std::to_string(*used >> 20) +
+                       " MiB requires twice that much free space, but only " +
                        std::to_string(space.available >> 20) + " MiB are free",
                    directory.string());
 }

@@ -30,9 +30,9 @@ bool is_address_character(char c) { return is_host_character(c) || c == ':' || c
 
 Result<Url> parse_url(std::string_view text) {
     const auto bad = [&](std::string_view why) {
-        return refused("not an etcd URL, " + std::string(why) +
-                           "; write http://HOST:PORT or https://HOST:PORT",
-                       std::string(text));
+        return refused(
+            "not an etcd URL, " + std::string(why) + "; use http://HOST:PORT or https://HOST:PORT",
+            std::string(text));
     };
     Url url;
     std::string_view rest = text;

@@ -341,9 +341,10 @@ class Agent {
         jump_timer_.set(seconds(1), [this] {
             const Span jump = jumps_.jumped();
             if (jump > jump_worth_logging || jump < Span{-jump_worth_logging.us})
-                log_->line(log::Level::warning,
-                           "the system clock jumped by " + std::to_string(jump.us / 1'000'000) +
-                               " s; deadlines here are not affected, certificates may be");
+                log_->line(log::Level::warning, "the system clock jumped by " +
+                                                    std::to_string(jump.us / 1'000'000) +
+                                                    " s; the agent's timeouts are not affected, "
+                                                    "but certificate validity may be");
             if (backup_) backup_->read_state();
             health_.tick(engine_.state(), outbox_.etcd_pid());
             publish();  // indexes change without events; this shows them to people
@@ -430,8 +431,8 @@ class Agent {
         if (config_.policy.peers_wait == Span{}) return;
         if (auto exchanging = peers_.start(engine_.state().facts); !exchanging)
             log_->line(log::Level::warning,
-                       "no exchange with other agents: " + exchanging.error().where + ": " +
-                           exchanging.error().what);
+                       "cannot exchange reports with other agents: " + exchanging.error().where +
+                           ": " + exchanging.error().what);
     }
 
     Peers::Own own() {

@@ -127,7 +127,7 @@ Condition quorum(const State& state, const Latest& latest) {
 Condition control_plane_condition(const ControlPlaneReport& report) {
     if (report.running) return {"ControlPlane", Status::yes, "Running", "runs beside etcd"};
     if (report.pid != 0)
-        return {"ControlPlane", Status::no, "Stopping", "is stopped before etcd is"};
+        return {"ControlPlane", Status::no, "Stopping", "is stopping ahead of etcd"};
     if (report.exits > 0) return {"ControlPlane", Status::no, "Exited", report.last_exit};
     return {"ControlPlane", Status::no, "AwaitsEtcd", "starts when etcd serves"};
 }

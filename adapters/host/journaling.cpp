@@ -33,19 +33,19 @@ std::string error_of(const std::variant<T, wire::WireError>& read) {
 // another release are accepted as they are: its rules may differ.
 std::string fold_one(Folded& folded, const std::string& release, std::string_view payload) {
     const auto entry = wire::view_entry(payload);
-    if (auto error = error_of(entry); !error.empty()) return error;
+    if (auto error = error_of(entry); !error.empty()) return "cannot be read: " + error;
     const auto& record = std::get<wire::JournalEntryView>(entry);
     if (!record.release.empty()) folded.written_by = record.release;
     if (!record.taken_over.empty()) {
         auto state = wire::decode_state(record.taken_over);
-        if (auto error = error_of(state); !error.empty()) return error;
+        if (auto error = error_of(state); !error.empty()) return "cannot be read: " + error;
         folded.state = std::get<State>(std::move(state));
     }
     const auto event = wire::decode_event(record.event);
-    if (auto error = error_of(event); !error.empty()) return error;
+    if (auto error = error_of(event); !error.empty()) return "cannot be read: " + error;
     if (folded.written_by != release) {
         const auto decision = wire::decode_decision(record.decision);
-        if (auto error = error_of(decision); !error.empty()) return error;
+        if (auto error = error_of(decision); !error.empty()) return "cannot be read: " + error;
         follow(folded.state, std::get<Event>(event), std::get<Decision>(decision));
         return {};
     }

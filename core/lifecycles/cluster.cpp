@@ -138,7 +138,7 @@ Notice notice_of_loss(const State& state) {
                             std::to_string(best.position.term.value) + " index " +
                             std::to_string(best.position.index.value);
     if (survivor_is_scaled_away(*plan, *state.facts.desired))
-        return {why + ", which was scaled down",
+        return {why + "; that replica was removed by a scale-down",
                 "bring that replica back first; run: quorate scale " +
                     std::to_string(best.ordinal.value + 1)};
     if (const auto further = replica_beyond(state.facts, best))

@@ -45,7 +45,7 @@ TEST_F(Forming, TheQuotaOfASmallVolumeLeavesRoomOnIt) {
           .set = {persistence + "volumeClaim.enabled=false", volume + "name=data",
                   volume + "emptyDir.medium=Memory", volume + "emptyDir.sizeLimit=1Gi"}});
     const std::string flag = "--quota-backend-bytes=268435456";
-    EXPECT_NE(cluster().logs(0).find(flag + " instead of etcd's default of 2048 MiB"),
+    EXPECT_NE(cluster().logs(0).find(flag + " is used instead of etcd's default of 2048 MiB"),
               std::string::npos);
     EXPECT_NE(lab({"node-run", cluster().node_of(0), "ps", "-eo", "args"}).find(flag),
               std::string::npos)

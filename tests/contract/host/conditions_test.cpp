@@ -215,7 +215,7 @@ TEST(Conditions, AControlPlaneHasOneWhereItIsWanted) {
     EXPECT_EQ(seen["ControlPlane"], control_plane(Status::yes, "Running", "runs beside etcd"));
     seen.extras.control_plane = {false, 7, 0, ""};
     EXPECT_EQ(seen["ControlPlane"],
-              control_plane(Status::no, "Stopping", "is stopped before etcd is"));
+              control_plane(Status::no, "Stopping", "is stopping ahead of etcd"));
     seen.extras.control_plane = {false, 0, 2, "exited unexpectedly, signal 9"};
     EXPECT_EQ(seen["ControlPlane"],
               control_plane(Status::no, "Exited", "exited unexpectedly, signal 9"));
