@@ -41,7 +41,7 @@ constexpr Key keys[] = {
     {"restart_backoff_min",  &Policy::restart_backoff_min,  tick, "initial delay before restarting etcd or the control plane"},
     {"restart_backoff_max",  &Policy::restart_backoff_max,  tick, "maximum delay before restarting etcd or the control plane"},
     {"retry_period",         &Policy::retry_period,         tick, "delay before retrying a command that was refused or whose outcome is unknown"},
-    {"catch_up_period",      &Policy::catch_up_period,      tick, "how often a learner's data is compared with the voters' data"},
+    {"catch_up_period",      &Policy::catch_up_period,      tick, "how often a learner's data is compared with the leader's"},
     {"learner_stuck_after",  &Policy::learner_stuck_after,  tick, "how long a learner may make no progress before it loses the only learner slot"},
     {"quorum_lost_after",    &Policy::quorum_lost_after,    tick, "how long the cluster may have no serving member before quorum counts as lost"},
     {"survivors_wait",       &Policy::survivors_wait,       none, "how long to wait after quorum loss for replicas with newer data before the cluster parks"},

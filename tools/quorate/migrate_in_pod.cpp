@@ -63,8 +63,8 @@ class PodMigration {
         if (files.size() > 1 || deployed)
             return refused(
                 "exists alongside " + (deployed ? "a deployed etcd" : files.back().string()) +
-                    ", and only one of them can be migrated; rename the file that is out "
-                    "of date to state.db.abandoned",
+                    ", and only one of them can be migrated; rename the outdated file to "
+                    "state.db.abandoned",
                 files.front());
         return take_kine(files.front());
     }

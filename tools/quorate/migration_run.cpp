@@ -46,8 +46,9 @@ class RealMigration final : MigrationPorts {
         // Without it, a key of Quorate's would stay in the cluster for ever.
         static_cast<void>(target_->erase(migration::unused_revision_key, ask_deadline));
         std::cout << source_.name() << " is at revision " << state_.revision.value
-                  << " and refuses writes; the new cluster has the same data and was serving after "
-                  << (clock::since_boot() - closed_).us / 1000 << " ms" << std::endl;
+                  << " and refuses writes; the new cluster has the same data and was ready "
+                  << (clock::since_boot() - closed_).us / 1000 << " ms after writes were blocked"
+                  << std::endl;
         return Exit::ok;
     }
 

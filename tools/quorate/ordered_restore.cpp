@@ -39,7 +39,8 @@ std::optional<Revision> served_before(const Received& received, const std::strin
 
 // With today's data.
 std::string how_to_give_up() {
-    return "abort it: kubectl annotate statefulset NAME " + std::string(restore_annotation) + "-";
+    return "abort the restore: kubectl annotate statefulset NAME " +
+           std::string(restore_annotation) + "-";
 }
 
 Result<void> restore(const RestorePlace& place, const Received& received, Revision served) {

@@ -130,7 +130,7 @@ Result<Pod> this_pod() {
                        "POD_NAME");
     if (replica->ordinal.value >= limits::replicas_max)
         return refused(*name + ": replica " + std::to_string(replica->ordinal.value) +
-                           "; the maximum replica count is " +
+                           " is out of range; the maximum replica count is " +
                            std::to_string(limits::replicas_max) + ": scale the StatefulSet down",
                        "POD_NAME");
     return Pod{{replica->set, *space}, *service, replica->ordinal};

@@ -44,7 +44,7 @@ Exit pause(const CommonArguments& arguments) {
         cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
     if (!scaled) return print_failure(scaled.error(), cluster->spoken());
     std::cout << cluster->name() << " is pausing: its " << cluster->replicas()
-              << " replicas will stop, members and data are kept; resume with "
+              << " replicas will stop, but members and data are kept; resume with "
               << cluster->command("resume") << std::endl;
     return Exit::ok;
 }
