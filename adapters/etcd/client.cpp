@@ -326,6 +326,13 @@ Answer<Done> Client::defragment(Span deadline) {
     return done(call(*wire_->link, methods::defragment, {}, deadline_after(deadline)));
 }
 
+// The list of alarms is read through the log [etcd v3.6.16 etcdserver/v3_server.go Alarm].
+Answer<Done> Client::commit_no_op(Span deadline) {
+    pb::AlarmRequest request;
+    request.set_action(pb::AlarmRequest::GET);
+    return done(call(*wire_->link, methods::alarm, request, deadline_after(deadline)));
+}
+
 // For the revision of a compaction a member refuses, or answers with the hash that it made then, of
 // what was there before. "Now" is revision 0, for which there is such an answer as well once a
 // store was compacted to 0. An answer of this kind names an older compact revision.

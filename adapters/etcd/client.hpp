@@ -86,6 +86,8 @@ class Client {
     Answer<Done> arm(MemberId member, AlarmKind kind, Span deadline);
     Answer<Done> compact(Revision at, Span deadline);  // returns when the pages are free
     Answer<Done> defragment(Span deadline);            // blocks the member completely
+    // Commits an entry that changes nothing, also while an alarm is raised.
+    Answer<Done> commit_no_op(Span deadline);
 
     // HashKV: the hash of what the member holds at a revision; 0: now. The client port answers on
     // voters only. A revision that was compacted and is not the newest has no hash, or that of

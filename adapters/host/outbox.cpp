@@ -294,10 +294,13 @@ struct Outbox::Carry {
                         });
     }
     void operator()(const Compact& body) const {
-        under_authority(body.via, body.fence,
-                        [at = body.at, d = deadline](etcd::Client& client, CommandId id) {
-                            return answered(id, client.compact(at, d * 30));
-                        });
+        under_authority(
+            body.via, body.fence, [at = body.at, d = deadline](etcd::Client& client, CommandId id) {
+                // A real compaction to 0 can make etcd raise the CORRUPT alarm
+                // (docs/etcd-facts.md#content-hashes).
+                return answered(
+                    id, at == Revision{} ? client.commit_no_op(d) : client.compact(at, d * 30));
+            });
     }
     void operator()(const Defragment& body) const {
         auto* self = &box;

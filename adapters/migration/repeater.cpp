@@ -194,7 +194,7 @@ Result<void> Repeater::compare_hashes(etcd::Client& target) {
         return expected.value_or(theirs.hash) == theirs.hash;
     };
     if (is_equal(*said)) return {};
-    // An agent wakes a silent learner with a compaction at revision 0. From then on etcd answers
+    // Any client may have compacted the store to revision 0. From then on etcd answers
     // "now" with the hash of that compaction [etcd v3.6.16 server/storage/mvcc/hash.go HashByRev].
     const auto by_number = target.hash(reached_, hash_deadline);
     said = std::get_if<ContentHash>(&by_number);

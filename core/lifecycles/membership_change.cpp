@@ -327,7 +327,7 @@ void compare(const State& state, Turn<ChangeState>& turn) {
     note_progress(state, turn.next);
     note_goal(state, turn.next);
 }
-// Nothing is older than revision 0, so this compaction is an entry that changes nothing.
+// Revision 0 stands for an entry that changes nothing.
 void add_entry(const State& state, Turn<ChangeState>& turn) {
     turn.next.entry_at = state.now;
     turn.commands.emplace_back(Compact{via(state), Revision{}, state.authority.fence});

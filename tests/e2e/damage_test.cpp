@@ -52,7 +52,8 @@ struct Damage : Lifecycle {
 struct LongDamage : Damage {};  // only `tools/test --long`: as a deleted volume
 
 // A learner of etcd 3.6 that joins by a snapshot serves only after the next entry of the log
-// (docs/etcd-facts.md#learners), and no client writes one here.
+// (docs/etcd-facts.md#learners), and no client writes one here. The agent's entry must not mislead
+// etcd's periodic check, which compares the members' answers for "now", also after a restart.
 TEST_F(Damage, AnEmptiedVolumeIsFilledAgainWhileNothingIsWritten) {
     form({.set = {"learner_stuck_after=10m"}, .etcd = "3.6.16"});
     std::vector<std::thread> crowd;
@@ -68,6 +69,15 @@ TEST_F(Damage, AnEmptiedVolumeIsFilledAgainWhileNothingIsWritten) {
     cluster().while_dead({2}, [&] { fs::remove_all(data(2)); });
     cluster().await_replaced(2, id);
     cluster().await_steady(3);
+    cluster().while_dead({1}, [] {});
+    cluster().await_steady(3);
+    const auto hash_now = [&](int ordinal) {
+        const auto answer = cluster().client(ordinal)->hash(Revision{}, seconds(30));
+        return std::pair(std::get<ContentHash>(answer).compact_revision,
+                         std::get<ContentHash>(answer).hash);
+    };
+    EXPECT_EQ(hash_now(1), hash_now(0));
+    EXPECT_EQ(hash_now(2), hash_now(0));
 }
 
 TEST_F(LongDamage, AnEmptiedEtcdDirectoryIsFilledAgainOfEveryReplica) {

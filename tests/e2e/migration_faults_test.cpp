@@ -230,7 +230,6 @@ TEST_P(MigrationSource, WithASecondKineLosesNoWriteOfEither) {
 
 using MigrationComparison = MigrationUnderLoad;
 
-// An agent does this to wake a learner that joined by a snapshot.
 TEST_F(MigrationComparison, IsNotMisledByACompactionAtRevisionZero) {
     plan();
     start_apply();

@@ -126,7 +126,23 @@ TEST_P(Single, TheHashOfTheNewestRevisionIsOfWhatACompactionLeft) {
     EXPECT_EQ(there.compact_revision, last);
 }
 
-// An agent commits this compaction as an entry that changes nothing.
+TEST_P(Single, ANoOpIsAnEntryOfTheLogAndChangesNoHash) {
+    must(client.put("key", "value", patience));
+    const auto hash = must(client.hash(Revision{}, patience));
+    for (const bool is_corrupt : {false, true}) {
+        const MemberId id = client.status(patience).member_id;
+        if (is_corrupt) must(client.arm(id, AlarmKind::corrupt, patience));
+        const LogIndex before = client.status(patience).index;
+        must(client.commit_no_op(patience));
+        EXPECT_GT(client.status(patience).index, before);
+        if (is_corrupt) must(client.disarm(id, AlarmKind::corrupt, patience));
+    }
+    must(client.put("key", "other", patience));
+    const auto later = must(client.hash(Revision{}, patience));
+    EXPECT_NE(later.hash, hash.hash);
+    EXPECT_EQ(later.compact_revision, hash.compact_revision);
+}
+
 TEST_P(Single, TheHashOfTheNewestRevisionIsNotThatOfACompactionToZero) {
     const Revision first = must(client.put("key", "value", patience));
     const auto before = must(client.hash(first, patience));
