@@ -48,6 +48,13 @@ void note(std::optional<Problem>& slot, Problem problem, Instant since) {
     slot = std::move(problem);
 }
 
+// A member that answers a probe just after it has applied its own removal panics [etcd v3.6.16
+// membership/cluster.go IsLocalMemberLearner]. That says nothing about the next member here.
+bool follows_a_removal(const ChildExit& exit) {
+    return exit.exit_class == ExitClass::removed ||
+           exit.last_line.find("failed to find local ID in cluster members") != std::string::npos;
+}
+
 std::string in_whole_seconds(Span span) {
     return quorate::to_text(seconds((span.us + 999'999) / 1'000'000));
 }
@@ -155,8 +162,7 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     const bool kernel_killed = oom_kills_ > std::exchange(oom_kills_before_, oom_kills_);
     const bool killed = exit.exit_class == ExitClass::killed;
     if (state.process.phase == ProcessPhase::draining) return;
-    if (exit.exit_class == ExitClass::stopped || exit.exit_class == ExitClass::removed)
-        return last_exit_.reset();
+    if (exit.exit_class == ExitClass::stopped || follows_a_removal(exit)) return last_exit_.reset();
     const bool fails_again = last_exit_ && state.process.failures > 0;
     const Instant since = fails_again ? last_exit_->since : clock::wall();
     if (killed && kernel_killed) {
