@@ -163,7 +163,7 @@ TEST_F(Scaling, ZeroPausesAndNothingIsRemoved) {
 }
 
 TEST_F(Scaling, AStuckLearnerDoesNotBlockAnotherOne) {
-    form({.replicas = 3, .policy = "parallel", .set = {"learner_stuck_after=9s"}}, 5);
+    form({.replicas = 3, .policy = "parallel", .set = {"learner_stuck_after=30s"}}, 5);
     cluster().scale(5);
     // Stops agent and etcd of the first replica that is listed as a learner. It is one for less
     // than a second.
