@@ -226,7 +226,7 @@ const char* because_of_retired(RuleId rule) {
          "a rebuild from this volume is approved; rebuilds the cluster (now rule X10)"},
         {RuleId::R23, "writes this volume's last log position to the record (now rule X06)"},
         {RuleId::R24, "the agent exits (now rule X05)"},
-        {RuleId::R25, "manual action is required (now one rule per cause)"},
+        {RuleId::R25, "manual action is required (each cause now has its own rule)"},
         {RuleId::R28,
          "the cluster record was lost or rolled back; restores the newest version (now rule X04)"},
         {RuleId::R29,

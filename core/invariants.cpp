@@ -30,7 +30,7 @@ class Check {
         ++counts_.claims;
         if (state_.facts.disk->last < remembered->what.position)
             found("S5",
-                  "the log on a volume accepted for use ends before the position that replica " +
+                  "a volume was accepted although its log ends before the position that replica " +
                       std::to_string(remembered->by.value) + " last saw");
     }
 

@@ -127,7 +127,7 @@ Result<std::optional<DbFacts>> read_db_to_open(const Paths& paths, LogIndex snap
 // Why db and WAL do not belong together; empty when they do.
 std::string fault_of_pair(const DbFacts& db, const WalFacts& wal, const DiskReport& report) {
     if (db.consistent_index > report.last.index) {
-        return "phantom: the db has applied index " + number(db.consistent_index) +
+        return "the db has applied index " + number(db.consistent_index) +
                ", but the WAL ends at " + number(report.last.index) +
                "; etcd would serve stale data and drop writes";
     }

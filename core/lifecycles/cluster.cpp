@@ -129,9 +129,9 @@ struct Notice {
 Notice notice_of_loss(const State& state) {
     const auto plan = recovery_plan(state);
     if (!plan)
-        return {
-            "quorum is lost and no replica has reported a usable volume",
-            "bring back a replica of the last quorum, or restore a snapshot (quorate up --from)"};
+        return {"quorum is lost and no replica has reported a usable volume",
+                "bring back a replica that was part of the last quorum, or restore a snapshot "
+                "(quorate up --from)"};
     const Survivor& best = plan->survivors.front();
     const std::string why = "quorum is lost; best survivor is replica " +
                             std::to_string(best.ordinal.value) + " at term " +

@@ -380,7 +380,7 @@ constexpr Rule<ChangeState> rules[] = {
     {H24,  catching_up,   is_voter_by_evidence,                       await,       verifying,     "the learner is already a voter; waits until it is serving"},
     {H17,  catching_up,   learner_may_be_removed,    quorum_stays,    remove,      removing,      "the learner lost its volume, is making no progress, or blocks another change; removes it"},
     {wait, catching_up,   learner_is_to_go},
-    {H30,  catching_up,   learner_may_need_an_entry,                  add_entry,   catching_up,   "the learner does not answer; commits a no-op entry, because a learner that joined from a snapshot only serves after the next entry"},
+    {H30,  catching_up,   learner_may_need_an_entry,                  add_entry,   catching_up,   "the learner does not answer; commits a no-op entry, because a learner that joined from a snapshot does not serve until it applies a new entry"},
     {wait, catching_up,   learner_is_silent},
     {H15,  catching_up,   content_is_not_compared,                    compare,     catching_up,   "compares the learner's content with the leader's"},
     {wait, catching_up,   list_is_outdated},

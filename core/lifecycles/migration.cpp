@@ -148,7 +148,7 @@ constexpr Rule<Migration, Migration> rules[] = {
     {G23,  reverting, is_reopened,        nothing,           aborted,   "clients can use the source again"},
 
     {wait, aborted,   must_stop},
-    {G24,  aborted,   apply_is_wanted,    nothing,           planned,   "starts again after an abort"},
+    {G24,  aborted,   apply_is_wanted,    nothing,           planned,   "restarts the aborted migration"},
 };
 // clang-format on
 

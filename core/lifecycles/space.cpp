@@ -164,7 +164,7 @@ constexpr Rule<SpaceState> rules[] = {
     {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member; requests to that member block until it finishes"},
     {wait, defragmenting, sizes_are_outdated},
     {B06,  defragmenting, there_is_room,                disarm,           disarming,     "every member has free space again; disarms the alarm"},
-    {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts all revisions"},
+    {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts up to the current revision"},
     {B08,  defragmenting, nothing_helps,                park,             parked,        "live data fills the quota; keys must be deleted manually"},
     {B14,  disarming,     alarm_is_gone,                begin,            enough,        "the alarm is disarmed"},
     {B18,  disarming,     authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},

@@ -168,8 +168,8 @@ const char* because(RuleId planner_rule) {
             return "membership does not match the desired replicas yet; waits for a replica to "
                    "answer or ask to join";
         case 12:
-            return "a voter that belongs to no replica never started; it counts towards the quorum "
-                   "but cannot vote";
+            return "a voter has never started and does not belong to any replica; it counts "
+                   "towards the quorum but cannot vote";
         default:
             return "not a membership planner rule";
     }

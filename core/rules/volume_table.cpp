@@ -512,7 +512,7 @@ constexpr std::array table{
 
     row  <rebuild_is_due>                  (X10, rebuild, "a rebuild from this volume is approved; rebuilds the cluster"),
     waits<is_as_approved>                  ("other members from before the rebuild still answer, or may come back"),
-    parks<survivor_is_only_member>         (X11, "the only member's volume is not the one approved for the rebuild; nothing was moved", restore_last_copy),
+    parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; nothing was moved", restore_last_copy),
     parks<survivor_has_a_volume_of_another_replica>
                                            (X37, "another replica's volume is mounted here, but the pending rebuild needs this replica's own volume",
                                                  "mount this replica's own volume; if it is lost, move the other replica's data away", owner_of_volume),

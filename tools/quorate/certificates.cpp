@@ -55,8 +55,8 @@ const char* name_of(pki::Stage stage) {
 std::string for_clients_of(const fs::path& dir) {
     return "clients with their own copies of the certificates now need:\n  " +
            (dir / "ca.crt").string() + "   both CAs\n  " + (dir / "client.crt").string() +
-           " and client.key, or a certificate of their own that " + (dir / "ca.key").string() +
-           " has signed\nrestart clients that read these files only at startup\n";
+           " and client.key, or a certificate of their own signed with " +
+           (dir / "ca.key").string() + "\nrestart clients that read these files only at startup\n";
 }
 
 std::string rotation_of(const local::Layout& layout, const char* flags) {
@@ -192,8 +192,8 @@ class InPods final : public AuthorityPlace {
                "  ca.crt   both CAs\n"
                "  a certificate signed with ca.key; certificates from the old CA stop working at "
                "the next step\n"
-               "the Secrets of quorate.clients get both within a minute; then restart the pods "
-               "that mount them\n";
+               "the Secrets for quorate.clients are updated within a minute; after that, "
+               "restart the pods that mount them\n";
     }
     std::string go_on() const override {
         return cluster_.command("certificates rotate") + " --authority --finish";

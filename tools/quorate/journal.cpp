@@ -133,7 +133,8 @@ void add_journal(const Verb& program, Reach reach) {
     add("verify", "verifies the checksums, order and chaining of the records", verify);
     if (reach == Reach::by_kubectl) {
         const Verb fetching = verb.add_verb(
-            "export", "saves NAME-K.journal of each replica, for quorate replay on any machine");
+            "export",
+            "saves each replica's journal as POD.journal, for quorate replay on any machine");
         arguments->timeout = "5m";  // a journal has up to 64 MiB
         arguments->add_cluster(fetching, reach);
         arguments->add_replica(fetching, "fetch only the journal of this replica");

@@ -346,8 +346,8 @@ Result<std::filesystem::path> program_in_image(const std::string& name) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(program, none) || ::access(program.c_str(), X_OK) != 0)
         return refused(
-            "the control plane is not in this image; build an image that contains both quorate and "
-            "the control plane with tools/image --with FILE",
+            "the control plane is not in this image; use tools/image --with FILE to build an image "
+            "that contains both quorate and the control plane",
             name);
     return program;
 }

@@ -229,7 +229,7 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
     text += "no report from: " + list_of(plan["silent"]) + "\n";
     text += "acknowledged writes: ";
     text += plan["may_lose"] == true
-                ? "may be lost if only the lost or unreachable replicas had them\n"
+                ? "may be lost if they exist only on lost or unreachable replicas\n"
                 : "none will be lost; the most up-to-date surviving replica has all of them\n";
     text += "revision is raised by: " + text_in(plan, "revision_raised_by") + "\n";
     // An agent of an older release does not report this.

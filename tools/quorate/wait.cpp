@@ -36,7 +36,8 @@ void add_wait(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<WaitArguments>();
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
     verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
-    verb.add_option("--replicas", arguments->replicas, "also wait for this desired replica count");
+    verb.add_option("--replicas", arguments->replicas,
+                    "also wait until the desired replica count has this value");
     verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
         .show_default();
     arguments->timeout_flag = "--request-timeout";

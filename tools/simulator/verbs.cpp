@@ -156,9 +156,9 @@ Exit shrink(const Asked& asked) {
         std::cout << (shrunk->verdict.ending == sim::Ending::crashed
                           ? sim::text_of(shrunk->tape, sim::text_of(shrunk->verdict))
                           : sim::as_scenario(shrunk->tape));
-        std::cerr << shrunk->tape.episodes.size() << " episodes of " << tape->episodes.size()
-                  << " left, after " << shrunk->lives << " simulations in " << took.count() << " s"
-                  << (shrunk->minimal ? "" : "; not minimal: the run limit was reached")
+        std::cerr << shrunk->tape.episodes.size() << " of " << tape->episodes.size()
+                  << " faults left after " << shrunk->lives << " simulations in " << took.count()
+                  << " s" << (shrunk->minimal ? "" : "; not minimal: the run limit was reached")
                   << std::endl;
         return Exit::ok;
     });

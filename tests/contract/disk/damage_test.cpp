@@ -223,7 +223,7 @@ TEST_F(Damage, WalCutBelowWhatTheDbAppliedIsAPhantom) {
     cut(segment, last_entry_of(segment).offset + 12);
     const DiskReport report = report_on(volume);
     EXPECT_EQ(report.shape, DiskShape::unreadable);
-    EXPECT_THAT(report.fault, HasSubstr("phantom"));
+    EXPECT_THAT(report.fault, HasSubstr("etcd would serve stale data"));
 }
 
 TEST_F(Damage, LeftoversOfEtcdItselfDoNotCount) {

@@ -185,8 +185,8 @@ class Inquiry {
                          since, "repair or drain the node", by_kubectl({"describe", "node", node})};
         return Cause{
             "the node " + node + " does not answer", since,
-            "bring the node back. Only if you are sure that it is powered off, let Kubernetes "
-            "start the pod elsewhere",
+            "bring the node back. Let Kubernetes start the pod elsewhere only if you are sure "
+            "that the node is powered off",
             by_kubectl({"delete", "pod", pod.name, "--force"})};
     }
 

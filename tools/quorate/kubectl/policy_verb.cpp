@@ -28,7 +28,7 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
               << cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") << " to "
               << policy << ":\n"
               << "  1. the StatefulSet is saved to a file in " << arguments.save << "\n"
-              << "  2. it is deleted without its pods\n"
+              << "  2. it is deleted, but its pods are not\n"
               << "  3. it is created again with " << policy << ", and adopts the pods\n"
               << "  4. these pods are checked to confirm that none was replaced or restarted:";
     for (const Kept& one : kept)

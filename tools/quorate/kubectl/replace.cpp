@@ -138,7 +138,7 @@ Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement,
     if (!gone)
         return fail(Exit::timed_out, "the deletion did not finish in " + quorate::to_text(wait) +
                                          "; once it finishes, run: " + put_back);
-    std::cout << "deleted the StatefulSet without its pods" << std::endl;
+    std::cout << "deleted the StatefulSet, but not its pods" << std::endl;
     std::string refusal;
     const bool created = eventually(until, [&] {
         auto made = cluster.kubectl({"create", "--filename", "-"}, json_line(replacement.object));
