@@ -320,10 +320,7 @@ void note_goal(const State& state, ChangeState& change) {
 }
 void compare(const State& state, Turn<ChangeState>& turn) {
     ask(state, turn, CompareContent{{via(state), state.change.ordinal}});
-    // Most learners are equal at the first comparison, and need not wait for the next one.
-    const bool is_first = state.change.retry_at == Instant{};
-    turn.next.retry_at =
-        state.now + (is_first ? Span{} : state.facts.settings.policy.catch_up_period);
+    turn.next.retry_at = state.now + state.facts.settings.policy.catch_up_period;
     note_progress(state, turn.next);
     note_goal(state, turn.next);
 }

@@ -82,16 +82,6 @@ ChangeState compared_at(Revision revision, Revision reached, Revision goal = Rev
     return turn->next;
 }
 
-TEST(MembershipChange, PausesAfterEachComparisonButTheFirst) {
-    State state = learning();
-    state.facts.content.reset();
-    state.change.retry_at = Instant{};
-    state.change = turn_membership_change(state)->next;
-    EXPECT_EQ(now, state.change.retry_at);
-    EXPECT_EQ(now + state.facts.settings.policy.catch_up_period,
-              turn_membership_change(state)->next.retry_at);
-}
-
 TEST(MembershipChange, ALearnerMakesProgressWhenItsRevisionRises) {
     EXPECT_EQ(a_moment_later, compared_at(Revision{401}, Revision{400}).progress);
     EXPECT_EQ(Revision{401}, compared_at(Revision{401}, Revision{400}).reached);
