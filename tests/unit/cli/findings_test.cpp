@@ -110,7 +110,7 @@ TEST_F(Problems, VotersThatAreAwayAreToBeBroughtBack) {
     without_quorum(agents[0], {0});
     EXPECT_THAT(
         printed(),
-        HasSubstr("start or reconnect replicas 1, 2; `quorate recover plan --dir D` is only"));
+        HasSubstr("start or reconnect replicas 1, 2; use `quorate recover plan --dir D` only if"));
     agents[0].facts.desired->replicas = 1;
     EXPECT_THAT(printed(), EndsWith(": quorate scale 3 --dir D\n"));
 }
