@@ -9,7 +9,8 @@ certificates, which runs before the clock starts and syncs its log. During `migr
 to the new etcd as soon as the migration is done. The other side does what k3s does: one client, one put at a time, in
 the order of the keys. Only its puts are timed, not the reading of the keys, and nothing else runs meanwhile.
 
-`steps` has each line that `migrate apply` printed, with the seconds until the next one. Every process started here is
+The migration is repeated, and the median counts: etcd's first election adds between 0.1 and 1 s at random. `steps` has
+each line that the median `migrate apply` printed, with the seconds until the next one. Every process started here is
 ended here.
 """
 
@@ -22,6 +23,7 @@ import random
 import shutil
 import socket
 import sqlite3
+import statistics
 import subprocess
 import tempfile
 import time
@@ -138,18 +140,24 @@ def main():
     parser.add_argument("--etcd", default=shutil.which("etcd"), help="the binary, for both sides")
     parser.add_argument("--keys", type=int, default=300_000)
     parser.add_argument("--rate", type=float, default=100, help="writes a second to kine; inf: as many as it takes")
+    parser.add_argument("--repeat", type=int, default=5, help="migrations; the puts are timed once")
     options = parser.parse_args()
     os.environ["ETCDCTL_API"] = "3"
-    with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder:
-        database, cluster = pathlib.Path(folder, "state.db"), pathlib.Path(folder, "cluster")
-        fill(database, options.keys)
-        steps, written = migrate(options, database, cluster)
-        copied = put_each(options, database, cluster)
-    migrated = sum(seconds for seconds, _ in steps)
-    stopped = written["stopped_ms"] / 1000
+    runs = []
+    for run in range(1, options.repeat + 1):
+        with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder:
+            database, cluster = pathlib.Path(folder, "state.db"), pathlib.Path(folder, "cluster")
+            fill(database, options.keys)
+            steps, written = migrate(options, database, cluster)
+            runs.append((sum(seconds for seconds, _ in steps), steps, written))
+            if run == options.repeat:
+                copied = put_each(options, database, cluster)
+    migrated, steps, written = sorted(runs, key=lambda one: one[0])[len(runs) // 2]
+    stopped = statistics.median(one[2]["stopped_ms"] for one in runs) / 1000
     print(json.dumps({"etcd": output_of([options.etcd, "--version"]).split()[2], "keys": copied["keys"],
                       "writes_meanwhile": written["writes"], "migrate_s": round(migrated, 2),
-                      "put_each_s": copied["seconds"], "faster": round(copied["seconds"] / migrated, 1), "target": 40,
+                      "each_migrate_s": [round(one[0], 2) for one in runs], "put_each_s": copied["seconds"],
+                      "faster": round(copied["seconds"] / migrated, 1), "target": 40,
                       "stopped_s": stopped, "stop_shorter": round(copied["seconds"] / stopped), "stop_target": 1000,
                       "steps": [f"{seconds:.2f} s: {line}" for seconds, line in steps]}, indent=1))
 
