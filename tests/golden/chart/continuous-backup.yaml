@@ -583,13 +583,13 @@ spec:
       rules:
         - alert: QuorateQuorumLost
           expr: |-
-            sum(quorate_ready{namespace="ns", job="q-headless"}) < floor(max(quorate_desired_replicas{namespace="ns", job="q-headless"}) / 2) + 1
+            sum(quorate_ready{namespace="ns", job="q-headless"}) == 0
               and max(quorate_desired_replicas{namespace="ns", job="q-headless"}) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            summary: "cluster ns/q, for at least 1m: too few replicas are ready for a quorum, so writes are probably failing"
+            summary: "cluster ns/q, for at least 1m: no replica is ready, so writes are probably failing"
             description: |-
               Quorate: restarts failed members, and waits for your approval before any step that could lose data
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
