@@ -8,9 +8,6 @@
 namespace quorate::revisions {
 namespace {
 
-// kine fills ids that a failed write has left with such rows.
-constexpr std::string_view gap = "gap-";
-
 struct KineRow {
     std::int64_t id = 0;
     std::string_view name;
@@ -24,6 +21,11 @@ struct KineRow {
 KineRow read_row(const sql::Row& row) {
     return {row.number(0), row.bytes(1),  row.number(2) != 0, row.number(3) != 0,
             row.number(4), row.number(5), row.bytes(6)};
+}
+
+// kine fills an id that a failed write has left with such a row. Other names may be a client's.
+bool fills_a_gap(const KineRow& row) {
+    return row.deleted && row.name == "gap-" + std::to_string(row.id);
 }
 
 std::size_t hash_of(const KineRow& row) {
@@ -75,8 +77,7 @@ std::optional<KineLog::Change> KineLog::take(const sql::Row& of_table) {
     KineRow row = read_row(of_table);
     newest_ = Revision{row.id};
     newest_row_ = hash_of(row);
-    if (row.name == kine_compact_row || (row.deleted && row.name.starts_with(gap)))
-        return std::nullopt;
+    if (row.name == kine_compact_row || fills_a_gap(row)) return std::nullopt;
     const std::int64_t version = undo_renaming(row);
     Change change;
     change.change.revision = newest_;
@@ -113,7 +114,7 @@ Result<bool> KineLog::continues(sql::Connection& database, Revision last) const 
         if (row.id == newest_.value)
             is_there = hash_of(row) == newest_row_;
         else
-            has_others |= !row.name.starts_with(gap);
+            has_others |= !fills_a_gap(row);
     });
     if (!read) return tl::unexpected(read.error());
     return is_there && !has_others;

@@ -76,6 +76,16 @@ TEST_F(KineTest, EachRowIsARevision) {
     EXPECT_GE(read_content(snapshot)->revision.value, newest);
 }
 
+TEST_F(KineTest, ADeletedKeyThatIsNamedLikeKinesFillersStaysDeleted) {
+    for (const std::string key : {"gap-year", "gap-1", "gap-"}) {
+        ASSERT_TRUE(server.write(key, "put " + key + " value"));
+        ASSERT_TRUE(server.write(key, "del " + key));
+        ASSERT_TRUE(unpack_snapshot(database, snapshot));
+        EXPECT_FALSE(in_snapshot(snapshot).contains(key)) << key;
+        fs::remove(snapshot);
+    }
+}
+
 TEST_F(KineTest, KeysKeepTheirLeases) {
     const test::Ran granted = server.etcdctl({"lease", "grant", "3600"});
     const std::string lease = granted.out.substr(6, granted.out.find(' ', 6) - 6);
