@@ -1,5 +1,7 @@
 #include "core/lifecycles/process.hpp"
 
+#include <algorithm>
+
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/lifecycles/table.hpp"
@@ -29,6 +31,17 @@ bool stop_is_overdue(const State& state) {
     return state.now >= state.process.retry_at && !in_flight<StopEtcd>(state);
 }
 
+// Then etcd's initial check has nothing to compare with. Members that start together would each
+// wait 7 s for every peer's hash (docs/etcd-facts.md#corruption-checks).
+bool all_peers_are_silent(const Facts& facts) {
+    return std::ranges::all_of(facts.record->replicas, [&](const auto& replica) {
+        const auto& [ordinal, entry] = replica;
+        if (ordinal == facts.settings.self || entry.member_id.value == 0) return true;
+        const ProbeFact* probe = facts.probes.find(ordinal);
+        return probe != nullptr && !probe->status.answers;
+    });
+}
+
 void start_etcd(const State& state, Turn<ProcessState>& turn) {
     const Facts& facts = state.facts;
     const ClusterRecord& record = *facts.record;
@@ -40,9 +53,8 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
     start.initial_cluster =
         founder ? initial_cluster(facts, record.founders) : entry.initial_cluster;
     start.token = record.token;
-    const bool is_alone = is_sole_member(facts) && facts.disk && facts.disk->members.size() == 1;
-    start.flags = is_alone ? log_flags_for(facts.settings.etcd_version)
-                           : flags_for(facts.settings.etcd_version);
+    start.flags = all_peers_are_silent(facts) ? log_flags_for(facts.settings.etcd_version)
+                                              : flags_for(facts.settings.etcd_version);
     turn.next.retry_at = Instant{};
     turn.commands.emplace_back(start);
 }

@@ -39,7 +39,7 @@ std::string version_refusal(Version version);
 // The flags with which this release logs its reasons as JSON and checks its content when it starts.
 // etcd runs no corruption check by default (docs/etcd-facts.md#corruption-checks).
 std::vector<std::string> flags_for(Version version);
-// Without that check, for a sole member: it would hash its whole store and compare it with no peer.
+// Without that check, for a member that has no running peer to compare with.
 std::vector<std::string> log_flags_for(Version version);
 
 // Whether the member that is asked accepts a new member while it is connected to `connected` of

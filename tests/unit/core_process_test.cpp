@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/lifecycles/process.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "core/rules/record_edits.hpp"
 #include "tests/unit/core_world.hpp"
 
@@ -31,6 +32,18 @@ State exited(State state, ExitClass why = ExitClass::unknown) {
 TEST(Process, AnEtcdThatIsWantedIsStarted) {
     EXPECT_EQ("P01 StartEtcd -> starting", moved(turn_process(in(stopped))));
     EXPECT_EQ("none", moved(turn_process(no_longer_wanted(in(stopped)))));
+}
+
+TEST(Process, EtcdChecksItsContentAtItsStartUnlessAllPeersAreKnownToBeSilent) {
+    State state = in(stopped);
+    const Version version = state.facts.settings.etcd_version;
+    const auto flags = [&] { return command_of<StartEtcd>(turn_process(state)).flags; };
+    probe(state, 1, {});
+    EXPECT_EQ(flags_for(version), flags());
+    probe(state, 2, {});
+    EXPECT_EQ(log_flags_for(version), flags());
+    state.facts.probes.erase(Ordinal{2});
+    EXPECT_EQ(flags_for(version), flags());
 }
 
 TEST(Process, AnEtcdHasStartedOnceItServes) {
