@@ -134,7 +134,9 @@ void Certificates::glance() {
 bool Certificates::etcd_is_refused() const {
     const auto peer = found_.find("peer");
     if (peer == found_.end()) return !complained_.empty();
-    return peer->second.end <= clock::wall();
+    const auto ca = found_.find("ca");
+    return peer->second.end <= clock::wall() ||
+           (ca != found_.end() && ca->second.end <= clock::wall());
 }
 
 Problem Certificates::problem() const {
@@ -147,6 +149,7 @@ Problem Certificates::problem() const {
         problem.since = peer->second.end;
     if (const auto ca = found_.find("ca"); ca != found_.end() && ca->second.end <= clock::wall()) {
         problem.what = "certificate ca.crt expired " + utc_text(ca->second.end);
+        problem.since = ca->second.end;
         problem.doing = "agents never replace the certificate authority automatically";
         problem.step = "stop all replicas, replace the CA, and start the replicas again";
         problem.command.insert(problem.command.end(), {"--authority", "--finish"});
