@@ -1,9 +1,14 @@
 #include "tools/quorate/agents.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <future>
 #include <nlohmann/json.hpp>
+#include <system_error>
 
+#include "adapters/base/files.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/local/desired.hpp"
 #include "adapters/local/lease.hpp"
@@ -96,6 +101,24 @@ void complete_next_step(Json& parked, const local::Layout& layout) {
             parked["next_step"] = step + in_dir(layout);
 }
 
+// An agent whose disk fails can neither run nor log why. Only its absence makes it safe to touch
+// that disk: on one that hangs, the agent would still be there.
+void name_failing_disk(Json& problem, const local::Layout& layout, const Known& known) {
+    if (problem["topic"] != "agent") return;
+    const Ordinal replica{problem["replica"].get<std::uint32_t>()};
+    if (std::ranges::count(known.agents, replica) > 0) return;
+    const FileDescriptor log(::open(layout.agent_log(replica).c_str(), O_WRONLY | O_CLOEXEC));
+    const int error = log.get() < 0 ? errno : 0;
+    if (error != EIO && error != EROFS && error != ESTALE && error != ENOTCONN) return;
+    problem["what"] = "its agent cannot start, because the disk of " +
+                      layout.replica(replica).string() +
+                      " fails: " + std::generic_category().message(error);
+    problem["doing"] = "keeps trying to start the agent";
+    problem["step"] =
+        "repair and remount the disk, or mount an empty one; the kernel's log has the cause";
+    problem["command"] = {"dmesg"};
+}
+
 }  // namespace
 
 std::vector<Json> ask_pages(const Json& own) {
@@ -124,6 +147,8 @@ Json cluster_status(const local::Layout& layout) {
             known.agents.push_back(Ordinal{i});
     Json status = merge(known, ask_status(layout));
     complete_next_step(status["parked"], layout);
+    for (Json& problem : status["problems"])
+        name_failing_disk(problem, layout, known);
     spell_steps(status["problems"], "", in_dir(layout));
     for (Json& problem : status["problems"])
         if (problem["command"].empty()) complete_next_step(problem, layout);

@@ -1,8 +1,12 @@
 // Replicas that answer probes and are broken all the same. None is ready, the status names the
 // cause, and the command that it prints makes the cluster steady again.
+#include <fcntl.h>
+#include <sys/ioctl.h>
+
 #include <csignal>
 #include <fstream>
 
+#include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/pki/pki.hpp"
@@ -273,19 +277,22 @@ struct FrozenDisk : Health, testing::WithParamInterface<const char*> {
             ::umount2(mount.c_str(), MNT_DETACH);
         if (!root.empty()) fs::remove_all(root);
     }
+    void form_with_the_disk_at(const char* folder) {
+        Cluster::Options options = replicas(3);
+        options.before_start = [this, folder](const local::Layout& layout) {
+            root = layout.root();
+            fs::create_directories(mounts.emplace_back(root / folder));
+            ASSERT_EQ(run({"mount", "--bind", mounts.front(), mounts.back()}).status, 0);
+            fs::permissions(mounts.back(), fs::perms::owner_all);
+        };
+        form(options);
+    }
     fs::path root;
     std::vector<fs::path> mounts;
 };
 
 TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
-    Cluster::Options options = replicas(3);
-    options.before_start = [this](const local::Layout& layout) {
-        root = layout.root();
-        fs::create_directories(mounts.emplace_back(root / GetParam()));
-        ASSERT_EQ(run({"mount", "--bind", mounts.front(), mounts.back()}).status, 0);
-        fs::permissions(mounts.back(), fs::perms::owner_all);
-    };
-    form(options);
+    form_with_the_disk_at(GetParam());
     stop_writing_and_settle(3);  // without writes, reads go on to succeed
     const pid_t other = cluster().etcd_pid(1);
     ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
@@ -301,6 +308,24 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
 }
 INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("replica-2"));
 INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("replica-2/etcd"));
+
+using FailingDisk = FrozenDisk;
+
+TEST_F(FailingDisk, IsNamedAlthoughTheAgentCannotRun) {
+    form_with_the_disk_at("replica-2");
+    constexpr unsigned long ext4_shutdown = 0x8004587d;  // EXT4_IOC_SHUTDOWN
+    const FileDescriptor disk(::open(mounts.front().c_str(), O_RDONLY | O_CLOEXEC));
+    std::uint32_t flags = 0;
+    ASSERT_EQ(::ioctl(disk.get(), ext4_shutdown, &flags), 0);
+    cluster().await("the disk's error in the status", [&] {
+        const std::string printed = cluster().command({"status"}).out;
+        return printed.find("replica-2 fails: Input/output error") != std::string::npos;
+    });
+    EXPECT_TRUE(writer().goes_on());
+    // A new file system takes its place.
+    ASSERT_EQ(::umount2(mounts.back().c_str(), MNT_DETACH), 0);
+    cluster().await_steady(3);
+}
 
 }  // namespace
 }  // namespace quorate::e2e
