@@ -138,7 +138,8 @@ Problem agents_are_refused(const AgentConfig& config) {
                                      : ". " + for_a_shell(layout.client_env()) + "; " + script}};
 }
 
-Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit) {
+Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
+                      PodManagement policy) {
     Problem problem{.what = "the kernel killed etcd for lack of memory",
                     .doing = "the agent restarts etcd"};
     const std::uint64_t allowed = limit ? limit->allowed.value : 0;
@@ -155,7 +156,6 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
     problem.what += mebibytes(allowed) + " MiB";
     const std::string twice = mebibytes(allowed * 2);
     if (in_a_pod(config)) {
-        // A StatefulSet does not roll out a change while its pods are not ready.
         problem.step = "raise the limit now, and keep it in your Helm values (" + resources +
                        "limits.memory=" + twice + "Mi)";
         problem.command = {"kubectl",
@@ -166,8 +166,11 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
                            "--containers=quorate",
                            "--limits=memory=" + twice + "Mi",
                            "--namespace",
-                           namespace_of(config),
-                           "&&"};
+                           namespace_of(config)};
+        // Only an OrderedReady rollout waits for this pod. A Parallel one stops another pod at
+        // once, and deleting this one too would cost the quorum.
+        if (policy == PodManagement::parallel) return problem;
+        problem.command.emplace_back("&&");
         for (std::string& word : restart_command(config))
             problem.command.push_back(std::move(word));
         return problem;

@@ -21,7 +21,8 @@ Problem data_is_gone(const AgentConfig& config, const std::filesystem::path& mis
 Problem no_new_connections(const AgentConfig& config, const std::string& error,
                            process::OpenFiles files);
 Problem agents_are_refused(const AgentConfig& config);
-Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit);
+Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
+                      PodManagement policy);
 Problem etcd_exited(const AgentConfig& config, const ChildExit& exit);
 
 }  // namespace quorate::host::causes

@@ -166,7 +166,8 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     const bool fails_again = last_exit_ && state.process.failures > 0;
     const Instant since = fails_again ? last_exit_->since : clock::wall();
     if (killed && kernel_killed) {
-        last_exit_ = causes::out_of_memory(config_, memory_.limit());
+        last_exit_ = causes::out_of_memory(config_, memory_.limit(),
+                                           state.facts.desired.value_or(Desired{}).policy);
         exit.last_line = last_exit_->what;
     } else {
         last_exit_ = causes::etcd_exited(config_, exit);
@@ -182,7 +183,8 @@ std::vector<Problem> Health::problems(const State& state) const {
     std::vector<Problem> all;
     for (const auto* found : {&run_.storage, &run_.connections, &run_.authentication})
         if (*found) all.push_back(**found);
-    if (!last_exit_) return all;
+    // Without data, etcd is not restarted: the replica joins as a new member.
+    if (!last_exit_ || state.replica.phase == ReplicaPhase::awaiting_admission) return all;
     if (crashes_.is_looping(clock::since_boot())) {
         Problem& loop = all.emplace_back(*last_exit_);
         loop.what += " (" + std::to_string(crashes_.crashes()) + " crashes in " +

@@ -17,11 +17,14 @@ struct OutOfMemory : testing::Test {
         std::filesystem::create_directories((root.path() / file).parent_path());
         std::ofstream(root.path() / file) << text << "\n";
     }
-    std::string in_a_pod() {
+    Problem problem_in_a_pod(PodManagement policy) {
         AgentConfig config;
         config.home = "space/db";
         config.network = network_in_pod({"db", "db-headless", "space"});
-        const Problem found = causes::out_of_memory(config, group().limit());
+        return causes::out_of_memory(config, group().limit(), policy);
+    }
+    std::string in_a_pod() {
+        const Problem found = problem_in_a_pod(PodManagement::parallel);
         return found.what + "; " + found.step;
     }
     process::MemoryGroup group() { return process::MemoryGroup(root.path()); }
@@ -39,6 +42,15 @@ TEST_F(OutOfMemory, WithCgroupV2TheLowestLimitAboveCounts) {
     EXPECT_THAT(in_a_pod(), testing::HasSubstr("is limited to 200 MiB"));
     write("sys/fs/cgroup/a/b/memory.peak", "209715200");
     EXPECT_THAT(in_a_pod(), testing::ContainsRegex("used 200 of 200 MiB.*limits.memory=400Mi"));
+}
+
+TEST_F(OutOfMemory, ThePodIsDeletedOnlyIfTheRolloutWouldWaitForIt) {
+    write("proc/self/cgroup", "0::/a");
+    write("sys/fs/cgroup/a/memory.events", "oom_kill 1");
+    write("sys/fs/cgroup/a/memory.max", "209715200");
+    const auto deletes = testing::Contains("delete");
+    EXPECT_THAT(problem_in_a_pod(PodManagement::parallel).command, testing::Not(deletes));
+    EXPECT_THAT(problem_in_a_pod(PodManagement::ordered).command, deletes);
 }
 
 TEST_F(OutOfMemory, FarBelowTheLimitOfAV1ContainerTheMachineIsTheCause) {

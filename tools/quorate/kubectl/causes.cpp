@@ -227,8 +227,9 @@ class Inquiry {
         const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
         const std::vector<ResourceValue> raised{{name, "limits.memory", twice}};
         Words command = to_set(raised);
-        // A StatefulSet does not roll out a change while its pods are not ready.
-        if (text_field(condition_named(pod.object, "Ready"), "/status") != "True")
+        // Only an OrderedReady rollout waits for a pod that is not ready.
+        if (text_field(cluster_.statefulset(), "/spec/podManagementPolicy") != "Parallel" &&
+            text_field(condition_named(pod.object, "Ready"), "/status") != "True")
             and_then(command, by_kubectl({"delete", "pod", pod.name}));
         return Cause{what + "; its limit is " + limit, at,
                      "raise the limit" + kept_in_values(raised), command};
