@@ -112,6 +112,10 @@ class Refused(unittest.TestCase):
     def test_several_stores_by_name(self):
         self.refuses([ON, DEPLOY], "etcd.embedded and etcd.deploy", "only one store")
 
+    def test_a_memory_limit_below_the_request(self):
+        for limit in ("200Mi", "0.2Gi", "268M"):
+            self.refuses([f"controlPlane.statefulSet.resources.limits.memory={limit}"], "requests.memory is 256Mi", limit)
+
     def test_stores_of_others(self):
         for store in ("database.external", "etcd.external"):
             self.refuses([f"controlPlane.backingStore.{store}.enabled=true"], store, "another program", "starts empty")
