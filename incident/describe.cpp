@@ -32,7 +32,10 @@ std::string member_named(const Facts& facts, MemberId id) {
 std::string fault_of_exit(const Facts& facts, const ChildExit& exit) {
     const bool scaled_away = facts.desired && facts.settings.self.value >= facts.desired->replicas;
     if (exit.exit_class == ExitClass::stopped) return {};
-    if (exit.exit_class == ExitClass::removed && scaled_away) return {};
+    // A removed member may also end with a panic, if it is probed just then.
+    const bool may_be_removed = exit.exit_class == ExitClass::removed ||
+                                (exit.exit_class == ExitClass::unknown && exit.signal == 0);
+    if (may_be_removed && scaled_away) return {};
     const std::string etcd = "etcd on " + named(facts.settings.self);
     if (exit.signal != 0) return etcd + " was killed by signal " + std::to_string(exit.signal);
     return etcd + " exited with status " + std::to_string(exit.status) + " (" +

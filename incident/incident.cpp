@@ -169,6 +169,15 @@ Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> mo
             account.events() != 0)
             incident.parked =
                 named(account.replica()) + " was last seen parked (" + account.parked() + ")";
+    std::set<Ordinal> voters;
+    for (const Account& account : accounts)
+        if (const View* view = view_at(account, *std::prev(changes.end(), 2), incident.to);
+            view != nullptr && !view->exited)
+            voters.insert(view->voters.begin(), view->voters.end());
+    for (Lane& lane : incident.lanes)
+        lane.is_outside = !voters.empty() && !voters.contains(lane.replica) &&
+                          lane.health.back().value != Health::learner &&
+                          lane.health.back().value != Health::serving;
     mark_founding(incident.quorum);
     incident.quorum = with_whole_stops(incident.quorum);
     for (const Lane& lane : incident.lanes)

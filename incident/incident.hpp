@@ -94,6 +94,7 @@ struct Lane {
     Ordinal replica;
     Track<Health> health = {};
     Track<std::string> phase = {};  // of its agent; empty where no journal covers it
+    bool is_outside = false;        // at the end the running agents list voters, but not this one
 };
 
 struct Incident {

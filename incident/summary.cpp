@@ -130,13 +130,19 @@ std::string deeds_sentence(const Incident& incident) {
 
 std::string end_sentence(const Incident& incident) {
     std::vector<std::string> parts;
-    const auto add = [&](Health first, Health last, const char* state) {
+    const auto add_those = [&](const auto& fits, const char* state) {
         std::vector<Ordinal> replicas;
         for (const Lane& lane : incident.lanes)
-            if (const Health health = lane.health.back().value; health >= first && health <= last)
-                replicas.push_back(lane.replica);
+            if (fits(lane)) replicas.push_back(lane.replica);
         if (!replicas.empty())
             parts.push_back(named(replicas) + (replicas.size() == 1 ? " was " : " were ") + state);
+    };
+    const auto add = [&](Health first, Health last, const char* state) {
+        const auto fits = [&](const Lane& lane) {
+            const Health health = lane.health.back().value;
+            return !lane.is_outside && health >= first && health <= last;
+        };
+        add_those(fits, state);
     };
     add(Health::serving, Health::serving, "serving");
     if (!incident.leaders.empty() && incident.leaders.back().to == incident.to) {
@@ -149,6 +155,7 @@ std::string end_sentence(const Incident& incident) {
     add(Health::down, Health::down, "not running etcd");
     add(Health::unreachable, Health::silent, "not answering");
     add(Health::unknown, Health::unknown, "in an unknown state");
+    add_those([](const Lane& lane) { return lane.is_outside; }, "not part of the cluster");
     return "At the last event, " + listed(parts) +
            (incident.parked.empty() ? "" : "; " + incident.parked) + ".";
 }

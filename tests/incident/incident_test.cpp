@@ -93,6 +93,19 @@ TEST_F(Summary, QuorumIsLostWhenAMajorityIsKnownNotToServe) {
     EXPECT_SAYS("replica 1 was not running etcd.");
 }
 
+TEST_F(Summary, AScaleDownIsNoFaultEvenIfTheRemovedMemberPanics) {
+    begin(3);
+    members.members.pop_back();
+    see(2, 10, DesiredSeen{Desired{2}});
+    see(2, 11, EtcdExited{{ExitClass::unknown, 2, 0, ""}}, issuing(ExitAgent{}));
+    for (const std::uint32_t agent : {0U, 1U}) {
+        see(agent, 11, MembersSeen{members});
+        probe(agent, 11, "ss-");
+    }
+    EXPECT_SAYS("no fault.");
+    EXPECT_SAYS("replica 2 was not part of the cluster.");
+}
+
 TEST_F(Summary, AnAgentThatIsCutOffDoesNotKnowThatQuorumIsLost) {
     begin(1);
     probe(0, 10, "a--");
