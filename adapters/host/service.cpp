@@ -72,17 +72,15 @@ struct Service::Shared {
     Result<void> may_recover() const {
         if (state.cluster.phase == ClusterPhase::parked) return {};
         if (state.cluster.phase == ClusterPhase::quorum_lost)
-            return unavailable(
-                "still waiting for replicas to report how recent their data is; run quorate "
-                "recover plan again in " +
+            return refused(
+                "still waiting for replicas to report how recent their data is; try again in " +
                     to_text(state.facts.settings.policy.survivors_wait),
                 "recover");
         const Policy& policy = state.facts.settings.policy;
         if (state.facts.none_serves_since)
-            return unavailable("no member is serving, but quorum only counts as lost after " +
-                                   to_text(policy.quorum_lost_after) +
-                                   "; run quorate recover plan again then",
-                               "recover");
+            return refused("no member is serving, but quorum only counts as lost after " +
+                               to_text(policy.quorum_lost_after) + "; try again then",
+                           "recover");
         return refused("quorum is not lost; there is nothing to recover", "recover");
     }
 
