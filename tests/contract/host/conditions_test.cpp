@@ -98,8 +98,8 @@ TEST(Conditions, OneWhoseVolumeAnswersNoReadsSaysSo) {
     seen.state.facts.disk_unread = {"cannot list the directory", 3};
     const Condition shown = seen["Member"];
     EXPECT_EQ(shown.reason, "VolumeUnreadable");
-    EXPECT_EQ(shown.message.rfind("the volume cannot be examined: cannot list the directory; next "
-                                  "step: ",
+    EXPECT_EQ(shown.message.rfind("replica 1: the volume cannot be examined: cannot list the "
+                                  "directory; Quorate: waits for a person; next step: ",
                                   0),
               0U)
         << shown.message;
@@ -126,13 +126,16 @@ TEST(Conditions, AQuorumThatIsNotFoundWithoutDnsIsNotToBeGivenUp) {
         seen.silent(other);
         seen.extras.latest[other].unresolved = true;
     }
-    EXPECT_EQ(seen["Quorum"].message,
-              "1 of 3 voters answers; next step: fix DNS first: replica 1 cannot resolve q-0, q-2");
+    EXPECT_EQ(
+        seen["Quorum"].message,
+        "cluster: no serving member can be reached (1 of 3 voters answers); Quorate: keeps all "
+        "data and waits for a quorum; next step: fix DNS first: replica 1 cannot resolve q-0, q-2");
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "run: quorate recover plan";
     EXPECT_EQ(seen["Quorum"].message,
-              "cluster: no serving member can be reached; Quorate: waits for a person; next step: "
+              "cluster: no serving member can be reached (1 of 3 voters answers); Quorate: waits "
+              "for a person; next step: "
               "fix DNS first: replica 1 cannot resolve q-0, q-2");
 }
 
@@ -182,16 +185,20 @@ TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
     seen.no_member_serves();
     seen.silent(0);
     seen.silent(2);
-    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "NoVoterServes", "1 of 3 voters answers"));
+    const char* waiting =
+        "cluster: no serving member can be reached (1 of 3 voters answers); Quorate: keeps all "
+        "data and waits for a quorum; next step: check that the replicas are running and can reach "
+        "each other: quorate log --replica 1";
+    EXPECT_EQ(seen["Quorum"].message, waiting);
+    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "NoVoterServes", waiting));
     seen.state.cluster.phase = ClusterPhase::quorum_lost;
-    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "QuorumLost", "1 of 3 voters answers"));
+    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "QuorumLost", waiting));
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = "recover plan";
-    EXPECT_EQ(
-        seen["Quorum"],
-        quorum(Status::no, "Parked",
-               "cluster: quorum is lost; Quorate: waits for a person; next step: recover plan"));
+    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "Parked",
+                                     "cluster: quorum is lost (1 of 3 voters answers); Quorate: "
+                                     "waits for a person; next step: recover plan"));
 }
 
 TEST(Conditions, BeforeThereIsAClusterItsQuorumIsUnknown) {

@@ -123,7 +123,7 @@ TEST_F(ControlPlaneTest, ThatCannotBeStartedIsTriedAgain) {
     spec.program = dir / "missing";
     start(spec);
     EXPECT_TRUE(await([&] { return control_plane->exits() >= 2; }));
-    EXPECT_NE(lines.find("missing: cannot run: No such file or directory; started again"),
+    EXPECT_NE(lines.find("missing: cannot run: No such file or directory; restarting"),
               std::string::npos)
         << lines;
 }
