@@ -359,7 +359,8 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
         if (!before) return tl::unexpected(before.error());
         if (*before) return **before;
         return refused("contains no deletion of " + moment.deleted_key +
-                           "; its newest change is from " + utc_text(newest.complete_at),
+                           "; its newest change is from " + utc_text(newest.complete_at) +
+                           ". If the key was deleted after that, omit --before-delete",
                        "the store");
     }
     if (moment.time != Instant{}) {

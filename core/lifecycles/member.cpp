@@ -123,7 +123,7 @@ constexpr Rule<MemberState, View> rules[] = {
     {M12,  learning, is_lost,             note_time, failed,   "the learner's volume or content is lost"},
     {M10,  learning, serves_as_voter,     note_time, voting,   "the learner was promoted and is serving"},
     {wait, learning, answers_as_learner},
-    {M11,  learning, otherwise,           note_time, suspect,  "the learner no longer answers"},
+    {M11,  learning, otherwise,           note_time, suspect,  "the member no longer answers as a learner; it may just have been promoted"},
 
     {M14,  voting,   is_lost,             note_time, failed,   "the voter's volume or content is lost"},
     {wait, voting,   serves_as_voter},

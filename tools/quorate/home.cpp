@@ -93,7 +93,9 @@ Result<void> must_own(const local::Layout& layout) {
     for (const auto& path : shared)
         if (other_owner_of(path) && ::access(path.c_str(), R_OK) != 0 && errno == EACCES)
             return refused(
-                "belongs to another user; if quorate was run with sudo here, run: " + take_over,
+                "belongs to another user; run this command with sudo. If the cluster is yours, and "
+                "quorate was run with sudo by mistake, run: " +
+                    take_over,
                 path);
     return {};
 }

@@ -137,7 +137,7 @@ std::string render_set_aside(const Json& members) {
         if (more > 0)
             text += name + "old data is kept in " + text_in((*reported)["kept"][0], "folder") +
                     (more > 1 ? " and " + std::to_string(more - 1) + " more" : "") + ", " +
-                    render_size(bytes) + "; see quorate set-aside list\n";
+                    render_size(bytes) + "\n";
         for (const Json& one : (*reported)["deleted"])
             text += name + "deleted the old data " + text_in(one, "folder") + ": " +
                     text_in(one, "because") + "\n";
@@ -160,7 +160,8 @@ std::string render_backup(const Json& backup) {
     const Instant proven{backup.value("proven_until_us", std::int64_t{0})};
     const Instant drilled{backup.value("drilled_at_us", std::int64_t{0})};
     const std::string failed = backup.value("drill_trouble", "");
-    if (stored == Instant{}) return text + "taking the first snapshot\n";
+    if (stored == Instant{})
+        return text + "starting: takes a snapshot, or continues an earlier one\n";
     return text + "has every change up to " + utc_text(stored) +
            (proven == Instant{} ? ", not compared with a member yet"
                                 : ", verified up to " + utc_text(proven)) +

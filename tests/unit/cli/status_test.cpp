@@ -134,7 +134,7 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     EXPECT_EQ(self["set_aside"]["kept"][0]["epoch"], 2);
     EXPECT_EQ(cli::render_set_aside(Json::array({self})),
               "quorate-0: old data is kept in " + kept.path.string() +
-                  " and 1 more, 6.0 MiB; see quorate set-aside list\nquorate-0: deleted the "
+                  " and 1 more, 6.0 MiB\nquorate-0: deleted the "
                   "old data " +
                   kept.path.string() + ": the volume was full\n");
     EXPECT_EQ(cli::render_set_aside(Json::array({status_from(state_of_three(), {})["self"]})), "");
