@@ -52,7 +52,7 @@ def follow(quorate, store, url, changes):
     follower = subprocess.Popen([quorate, "snapshot", "follow", store, "--endpoint", url], text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
-        while "follows" not in follower.stdout.readline():
+        while "backing up all later changes" not in follower.stdout.readline():
             assert follower.poll() is None, "the backup ended"
         put(url, changes)
     finally:

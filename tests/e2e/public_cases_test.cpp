@@ -133,7 +133,7 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
         cluster.await(line,
                       [&] { return text_of(dir / "follow.log").find(line) != std::string::npos; });
     };
-    said("follows");
+    said("backing up all later changes");
     cluster.stop_all();
     fs::remove_all(cluster.volume(0));
     fs::remove(cluster.layout().record());
