@@ -9,6 +9,9 @@ certificates, which runs before the clock starts and syncs its log. During `migr
 to the new etcd as soon as the migration is done. The other side does what k3s does: one client, one put at a time, in
 the order of the keys. Only its puts are timed, not the reading of the keys, and nothing else runs meanwhile.
 
+The table is filled after kine has started. At its start kine lists all keys to find their leases, which at this size
+takes a whole core for minutes; a kine that has been serving a control plane is past that.
+
 The migration is repeated, and the median counts: etcd's first election adds between 0.1 and 1 s at random. `steps` has
 each line that the median `migrate apply` printed, with the seconds until the next one. Every process started here is
 ended here.
@@ -37,17 +40,25 @@ def free_port():
 
 
 def fill(database, keys):
-    """kine's table with objects of 1 KiB, each written once."""
-    table = sqlite3.connect(database)
-    table.execute("PRAGMA journal_mode=WAL")
-    table.execute("CREATE TABLE kine (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT, created INTEGER, "
-                  "deleted INTEGER, create_revision INTEGER, prev_revision INTEGER, lease INTEGER, value BLOB, "
-                  "old_value BLOB)")
+    """Adds objects of 1 KiB to kine's table, each written once."""
+    table = sqlite3.connect(database, timeout=30)
     table.executemany("INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, value) "
                       "VALUES (?, 1, 0, 0, 0, 0, ?)",
                       ((f"/registry/configmaps/default/{number}", random.randbytes(1024)) for number in range(keys)))
     table.commit()
+    table.execute("PRAGMA wal_checkpoint(TRUNCATE)")
     table.close()
+
+
+def await_idle(process):
+    def ticks():
+        return sum(map(int, pathlib.Path(f"/proc/{process.pid}/stat").read_text().split()[13:15]))
+
+    while True:
+        before = ticks()
+        time.sleep(2)  # kine looks for new rows once a second
+        if ticks() - before < os.sysconf("SC_CLK_TCK") / 10:
+            return
 
 
 def await_answer(address, env=None):
@@ -94,11 +105,13 @@ def migrate(options, database, cluster):
     address = f"http://127.0.0.1:{free_port()}"
     done = database.with_name("done")
     with contextlib.ExitStack() as stack:
-        stack.enter_context(running(
+        kine = stack.enter_context(running(
             [f"{os.environ['QUORATE_KUBE_DIR']}/kine/kine", "--endpoint",
              f"sqlite://{database}?_journal=WAL&cache=shared&_busy_timeout=30000", "--listen-address", address,
              "--metrics-bind-address", "0"]))
         await_answer(address)
+        fill(database, options.keys)
+        await_idle(kine)
         output_of(quorate("up", "--detach", "--replicas", "1", "--etcd", options.etcd, "--port-base",
                           str(random.randrange(20000, 30000, 100))))
         stack.callback(output_of, quorate("down"))
@@ -147,7 +160,6 @@ def main():
     for run in range(1, options.repeat + 1):
         with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder:
             database, cluster = pathlib.Path(folder, "state.db"), pathlib.Path(folder, "cluster")
-            fill(database, options.keys)
             steps, written = migrate(options, database, cluster)
             runs.append((sum(seconds for seconds, _ in steps), steps, written))
             if run == options.repeat:
