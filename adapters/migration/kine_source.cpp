@@ -33,15 +33,32 @@ class KineSource final : public Source {
     std::string name() const override { return name_; }
 
     Result<Revision> copy(const std::filesystem::path& to) override {
+        return copy_and_show(to, nullptr);
+    }
+
+    // While the file is written: that is faster than reading it again.
+    Result<Revision> copy_and_show(const std::filesystem::path& to,
+                                   const disk::SeeRecord& see) override {
         fillers_ = 0;
-        return persist<Revision>(Span{}, [&] {
+        revisions::SnapshotWriter writer(to, disk::Sync::follows);
+        writer.show(see);
+        revisions::KineCopy copy(writer);
+        const auto pass = [&] {
             return at_one_moment([&](Revision newest) -> Result<Revision> {
-                auto log = revisions::read_kine(*database_, newest, to);
-                if (!log) return tl::unexpected(log.error());
-                log_ = std::move(*log);
-                return reached_ = newest;
+                const auto added = copy.add_rows(*database_, newest);
+                if (!added) return tl::unexpected(added.error());
+                return copy.reached();
             });
-        });
+        };
+        // Without patience there is only one try, so no row is added twice.
+        auto copied = persist<Revision>(Span{}, pass);
+        // What was written meanwhile: a row in the file costs far less than a write to etcd.
+        // Only the same connection is sure to see the same database.
+        if (copied && database_) copied = persist<Revision>(Span{}, pass);
+        if (!copied) return copied;
+        log_ = std::move(copy).end();
+        if (auto ended = writer.finish_database(); !ended) return tl::unexpected(ended.error());
+        return reached_ = *copied;
     }
 
     Result<News> news(Span patience) override {

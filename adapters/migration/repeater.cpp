@@ -51,11 +51,10 @@ bool is_read_back(etcd::Client& target, const etcd::Change& change) {
 
 }  // namespace
 
-Result<Repeater> Repeater::begin(const std::filesystem::path& base, Revision newest) {
+Result<Repeater> Repeater::begin(Source& source, const std::filesystem::path& base) {
     Repeater repeater;
-    repeater.reached_ = newest;
     const Instant now = clock::since_boot();
-    auto walked = disk::walk_db(base, [&](const disk::DbRecord& record) {
+    const auto newest = source.copy_and_show(base, [&](const disk::DbRecord& record) {
         if (record.bucket == "key") repeater.see(revisions::RecordKey(record.key), record.value);
         if (record.bucket != "lease") return;
         disk::ProtoReader reader(record.value);  // etcd's leasepb.Lease
@@ -67,7 +66,8 @@ Result<Repeater> Repeater::begin(const std::filesystem::path& base, Revision new
         lease.time = seconds(time);
         lease.renewed = now;
     });
-    if (!walked) return tl::unexpected(walked.error());
+    if (!newest) return tl::unexpected(newest.error());
+    repeater.reached_ = *newest;
     return repeater;
 }
 

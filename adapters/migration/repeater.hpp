@@ -20,8 +20,8 @@ namespace quorate::migration {
 
 class Repeater {
   public:
-    // `base`: the snapshot that the new etcd was restored from.
-    static Result<Repeater> begin(const std::filesystem::path& base, Revision newest);
+    // Copies the source to `base`, from which the new etcd is then restored.
+    static Result<Repeater> begin(Source& source, const std::filesystem::path& base);
 
     Revision reached() const { return reached_; }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/disk/bbolt.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/revisions/tail.hpp"
 #include "core/base/ids.hpp"
@@ -33,6 +34,14 @@ class Source {
     // Writes all of it, as of one moment, as a database of etcd with the same revisions, by
     // revisions::SnapshotWriter. Returns the newest one.
     virtual Result<Revision> copy(const std::filesystem::path& to) = 0;
+    // The same, and `see` gets each key and lease of the copy, possibly on another thread.
+    virtual Result<Revision> copy_and_show(const std::filesystem::path& to,
+                                           const disk::SeeRecord& see) {
+        const auto newest = copy(to);
+        if (!newest) return newest;
+        const auto walked = disk::walk_db(to, see);
+        return walked ? newest : tl::unexpected(walked.error());
+    }
 
     // What was written after the copy or the last call; waits up to `patience` when there is
     // nothing. Refused: it can no longer be followed, so begin with a new copy.

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "adapters/revisions/record.hpp"
-#include "adapters/revisions/snapshot_writer.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -66,26 +65,6 @@ class BatchWriter {
     std::future<void> writing_;
 };
 
-Result<KineLog> add_rows(sql::Connection& database, Revision newest, SnapshotWriter& writer) {
-    const auto compacted = compacted_by_kine(database);
-    if (!compacted) return tl::unexpected(compacted.error());
-    KineLog log;
-    Revision written;
-    BatchWriter batches(writer);
-    auto read = database.run(kine_rows(Revision{}, newest), [&](const sql::Row& row) {
-        auto taken = log.take(row);
-        if (!taken) return;
-        written = taken->change.revision;
-        batches.add(std::move(*taken));
-    });
-    batches.finish();
-    if (!read) return tl::unexpected(read.error());
-    if (newest > written)
-        writer.add(RecordKey({newest.value, 0}, true).bytes(), record_of({.key = high_water}));
-    if (*compacted != Revision{}) writer.compact(*compacted);
-    return log;
-}
-
 // All is read at one moment, also while kine writes.
 Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to) {
     if (auto begun = database.run(database.dialect().begin); !begun) return begun;
@@ -93,18 +72,39 @@ Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs
     const auto newest = database.number(database.dialect().newest_id);
     if (!newest) return tl::unexpected(newest.error());
     SnapshotWriter writer(to, disk::Sync::follows);
-    const auto read = add_rows(database, Revision{*newest}, writer);
-    return read ? writer.finish() : tl::unexpected(read.error());
+    KineCopy copy(writer);
+    if (auto read = copy.add_rows(database, Revision{*newest}); !read) return read;
+    std::move(copy).end();
+    return writer.finish();
 }
 
 }  // namespace
 
-Result<KineLog> read_kine(sql::Connection& database, Revision newest, const fs::path& to) {
-    SnapshotWriter writer(to, disk::Sync::follows);
-    auto log = add_rows(database, newest, writer);
-    if (!log) return log;
-    if (auto written = writer.finish_database(); !written) return tl::unexpected(written.error());
-    return log;
+Result<void> KineCopy::add_rows(sql::Connection& database, Revision newest) {
+    const auto compacted = compacted_by_kine(database);
+    if (!compacted) return tl::unexpected(compacted.error());
+    // A key that was deleted and compacted since the last pass has left no row.
+    if (reached_ != Revision{} && *compacted > reached_) return {};
+    if (reached_ == Revision{}) {
+        log_.reserve(newest);
+        if (*compacted != Revision{}) writer_.compact(*compacted);
+    }
+    BatchWriter batches(writer_);
+    auto read = database.run(kine_rows(reached_, newest), [&](const sql::Row& row) {
+        auto taken = log_.take(row);
+        if (!taken) return;
+        written_ = taken->change.revision;
+        batches.add(std::move(*taken));
+    });
+    batches.finish();
+    if (read) reached_ = std::max(reached_, newest);
+    return read;
+}
+
+KineLog KineCopy::end() && {
+    if (reached_ > written_)
+        writer_.add(RecordKey({reached_.value, 0}, true).bytes(), record_of({.key = high_water}));
+    return std::move(log_);
 }
 
 Result<void> read_kine(const fs::path& file, const fs::path& to) {

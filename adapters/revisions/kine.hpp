@@ -6,6 +6,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/revisions/kine_log.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/sql/connection.hpp"
 
 namespace quorate::revisions {
@@ -15,10 +16,25 @@ namespace quorate::revisions {
 // database of kine.
 Result<void> read_kine(const std::filesystem::path& database, const std::filesystem::path& to);
 
-// The same from a connection that sees the table as of one moment. `newest`: the last id that was
-// handed out until then. Returns the log, which goes on with the rows after it. The file
-// has no trailer and is not synced: it is meant to become the database of a member.
-Result<KineLog> read_kine(sql::Connection& database, Revision newest,
-                          const std::filesystem::path& to);
+// The same from an open connection, in one or more passes.
+class KineCopy {
+  public:
+    explicit KineCopy(SnapshotWriter& writer) : writer_(writer) {}
+
+    // Adds the rows after those of the last pass. `database` must see the table as of one moment;
+    // `newest` is the last id that was handed out until then. Adds nothing if kine has compacted
+    // rows that no pass has read.
+    Result<void> add_rows(sql::Connection& database, Revision newest);
+    Revision reached() const { return reached_; }
+
+    // Adds what ends the snapshot. Returns the log, which goes on with the rows after reached().
+    KineLog end() &&;
+
+  private:
+    SnapshotWriter& writer_;
+    KineLog log_;
+    Revision reached_;
+    Revision written_;  // of the last row that changed a key
+};
 
 }  // namespace quorate::revisions

@@ -28,11 +28,6 @@ bool fills_a_gap(const KineRow& row) {
     return row.deleted && row.name == "gap-" + std::to_string(row.id);
 }
 
-std::size_t hash_of(const KineRow& row) {
-    const std::hash<std::string_view> hash;
-    return hash(row.name) * 31 + hash(row.value);
-}
-
 // kine keeps the API server's own key of this name under another one, with its version before the
 // value: "2|2456". Returns that version; 0: this is no such row.
 std::int64_t undo_renaming(KineRow& row) {
@@ -67,6 +62,12 @@ Result<Revision> compacted_by_kine(sql::Connection& database) {
     return compacted;
 }
 
+void KineLog::reserve(Revision newest) {
+    constexpr std::int64_t keys_max = 400'000;  // 12 MB; most ids of an old table were compacted
+    versions_.reserve(
+        static_cast<std::size_t>(std::clamp<std::int64_t>(newest.value, 0, keys_max)));
+}
+
 std::int64_t& KineLog::version_of(std::string_view key) {
     if (const auto known = versions_.find(key); known != versions_.end()) return known->second;
     auto* name = static_cast<char*>(names_->allocate(key.size(), 1));
@@ -76,7 +77,8 @@ std::int64_t& KineLog::version_of(std::string_view key) {
 std::optional<KineLog::Change> KineLog::take(const sql::Row& of_table) {
     KineRow row = read_row(of_table);
     newest_ = Revision{row.id};
-    newest_row_ = hash_of(row);
+    newest_name_ = row.name;
+    newest_value_ = row.value;
     if (row.name == kine_compact_row || fills_a_gap(row)) return std::nullopt;
     const std::int64_t version = undo_renaming(row);
     Change change;
@@ -112,7 +114,7 @@ Result<bool> KineLog::continues(sql::Connection& database, Revision last) const 
     auto read = database.run(kine_rows(Revision{newest_.value - 1}, last), [&](const sql::Row& of) {
         const KineRow row = read_row(of);
         if (row.id == newest_.value)
-            is_there = hash_of(row) == newest_row_;
+            is_there = row.name == newest_name_ && row.value == newest_value_;
         else
             has_others |= !fills_a_gap(row);
     });

@@ -32,6 +32,9 @@ class KineLog {
         Span lease_time;  // of its lease, which no other key has; zero: none
     };
 
+    // Makes room for the keys of a table whose last id is `newest`.
+    void reserve(Revision newest);
+
     // In the order of their ids. nullopt: this row changes no key.
     std::optional<Change> take(const sql::Row& row);
 
@@ -45,7 +48,8 @@ class KineLog {
     std::int64_t& version_of(std::string_view key);  // 0 for a new key
 
     Revision newest_;
-    std::size_t newest_row_ = 0;  // a hash of it
+    std::string newest_name_;  // of that row
+    std::string newest_value_;
     // Of each key that exists. An allocation for each key would take a fifth of the copy's time.
     boost::unordered_flat_map<std::string_view, std::int64_t> versions_;
     std::unique_ptr<std::pmr::memory_resource> names_ =

@@ -32,6 +32,7 @@ RecordKey::RecordKey(std::string_view bytes)
 
 std::string RecordKey::bytes() const {
     std::string text;
+    text.reserve(key_size + 1);
     put_be64(text, place.main);
     text += '_';
     put_be64(text, place.sub);

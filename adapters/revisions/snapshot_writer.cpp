@@ -48,7 +48,10 @@ SnapshotWriter::~SnapshotWriter() {
     fs::remove(work_, ignored);
 }
 
-void SnapshotWriter::add(std::string_view key, std::string_view record) { file_.add(key, record); }
+void SnapshotWriter::add(std::string_view key, std::string_view record) {
+    file_.add(key, record);
+    if (see_) see_({"key", key, record});
+}
 
 void SnapshotWriter::keep(const disk::DbRecord& record) {
     others_[std::string(record.bucket)][std::string(record.key)] = record.value;
@@ -81,8 +84,10 @@ Result<void> SnapshotWriter::write_rest() {
         others_[name];
     for (const auto& [name, records] : others_) {
         file_.begin_bucket(name);
-        for (const auto& [key, value] : records)
+        for (const auto& [key, value] : records) {
             file_.add(key, value);
+            if (see_) see_({name, key, value});
+        }
     }
     return file_.finish();
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "adapters/base/result.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -24,6 +25,9 @@ class SnapshotWriter {
     SnapshotWriter(std::filesystem::path to, const std::filesystem::path& from,
                    const disk::FirstBucket& keys);
     ~SnapshotWriter();  // removes what was not finished
+
+    // From now on `see`, unless it is null, gets each record that is written, without its offset.
+    void show(disk::SeeRecord see) { see_ = std::move(see); }
 
     // To bucket `key`, in the order of its keys.
     void add(std::string_view key, std::string_view record);
@@ -45,6 +49,7 @@ class SnapshotWriter {
     std::filesystem::path to_;
     std::filesystem::path work_;
     disk::DbWriter file_;
+    disk::SeeRecord see_;
     std::map<std::string, std::map<std::string, std::string>> others_;  // all small buckets
 };
 

@@ -174,9 +174,7 @@ class RealMigration final : MigrationPorts {
             }
         });
         const TaskEnded filled = fill([&](const auto& to) -> Result<void> {
-            const auto newest = source_.copy(to);
-            if (!newest) return tl::unexpected(newest.error());
-            auto repeater = migration::Repeater::begin(to, *newest);
+            auto repeater = migration::Repeater::begin(source_, to);
             if (!repeater) return tl::unexpected(repeater.error());
             repeater_ = std::move(*repeater);
             is_copied = true;

@@ -6,6 +6,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/migration/repeater.hpp"
+#include "adapters/revisions/content.hpp"
 #include "tests/contract/migration/kine_table.hpp"
 #include "tests/support/etcd.hpp"
 
@@ -28,8 +29,7 @@ struct Follower : testing::Test {
 
     // The new etcd begins with a copy.
     void begin() {
-        const Revision newest = must(source->copy(dir / "copy"));
-        repeater = must(Repeater::begin(dir / "copy", newest));
+        repeater = must(Repeater::begin(*source, dir / "copy"));
         const std::string peers = etcd.endpoint().peer_url;
         const test::Ran restored =
             test::run({"env", "ETCDCTL_API=3", "etcdctl", "snapshot", "restore", dir / "copy",
@@ -83,6 +83,40 @@ TEST_F(Follower, AKeyThatWasCompactedAwayInBetweenDoesNotComeBack) {
     must(source->news(Span{}));
 }
 
+// The statements run while the first pass of the copy still reads.
+struct WritesDuringTheCopy : Follower {
+    Revision copy_during(std::vector<std::string> statements) {
+        must(kine->run("PRAGMA journal_mode=WAL"));
+        return must(source->copy_and_show(dir / "copy", [&](const disk::DbRecord&) {
+            for (const std::string& statement : std::exchange(statements, {}))
+                must(kine->run(statement));
+        }));
+    }
+    const std::string delete_a =
+        "INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease) VALUES "
+        "('/a', 0, 1, 0, 1, 0)";
+};
+
+TEST_F(WritesDuringTheCopy, AreInTheCopy) {
+    const Revision copied = copy_during(
+        {delete_a, insert("/c"), insert("/d"), "UPDATE sqlite_sequence SET seq = seq + 1"});
+    EXPECT_EQ(copied, Revision{6});
+    const auto content = must(revisions::read_content(dir / "copy"));
+    EXPECT_EQ(content.revision, copied);
+    EXPECT_EQ(content.keys, 3u);
+    EXPECT_TRUE(must(source->news(Span{})).changes.empty());
+}
+
+TEST_F(WritesDuringTheCopy, ThatKineCompactedAwayRequireANewCopy) {
+    must(kine->run("INSERT INTO kine (name, prev_revision) VALUES ('compact_rev_key', 0)"));
+    EXPECT_EQ(copy_during({delete_a, insert("/c"), "DELETE FROM kine WHERE name = '/a'",
+                           "UPDATE kine SET prev_revision = 4 WHERE name = 'compact_rev_key'"}),
+              Revision{3});
+    const auto news = source->news(Span{});
+    ASSERT_FALSE(news) << "the copy still has /a";
+    EXPECT_EQ(news.error().kind, FailureKind::refused);
+}
+
 TEST_F(Follower, AnotherClientOfTheNewEtcdIsNoticed) {
     begin();
     etcd::test::must(etcd.client().put("/other", "x", etcd::test::patience));
@@ -99,8 +133,8 @@ TEST_F(Follower, OtherContentAndMissingRevisionsAreNoticed) {
     for (const std::string& change :
          {std::string("UPDATE kine SET value = 'other' WHERE id = 1"), insert("/c")}) {
         must(kine->run(change));
-        const Revision newest = must(source->copy(dir / "other"));
-        EXPECT_FALSE(must(Repeater::begin(dir / "other", newest)).compare(etcd.client())) << change;
+        EXPECT_FALSE(must(Repeater::begin(*source, dir / "other")).compare(etcd.client()))
+            << change;
     }
 }
 
