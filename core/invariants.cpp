@@ -65,9 +65,9 @@ class Check {
                 ++live_others;
         }
         if (voter && !removal_keeps_quorum(voters, live_others))
-            found("S1", "removal of " + hex(remove.member_id) + " leaves " +
-                            std::to_string(live_others) + " live out of " + std::to_string(voters) +
-                            " voters");
+            found("S1", "removal of " + hex(remove.member_id) + " leaves only " +
+                            std::to_string(live_others) + " of " + std::to_string(voters) +
+                            " voters serving");
     }
 
     void starting(const StartEtcd&) {
@@ -77,7 +77,7 @@ class Check {
                           state_.facts.stamped == state_.volume.nonce &&
                           state_.volume.nonce.value != 0;
         if (!ours)
-            found("S5", "etcd is started on a volume whose nonce the record does not confirm");
+            found("S5", "etcd is started on a volume whose nonce is not confirmed in the record");
     }
 
     void authority(Fence fence, const char* what) {

@@ -185,10 +185,10 @@ std::vector<std::string> known_in(const State& state) {
             if (entry.claim == VolumeClaim::holding && !entry.surviving &&
                 (replica != facts.settings.self || !facts.disk))
                 continue;
-            lines.push_back("record of " + named(replica) + ": " + spelled(entry.claim) +
-                            (entry.reason.empty() ? "" : " (" + entry.reason + ")") +
-                            ", log reached " +
-                            position_text(entry.surviving.value_or(entry.high_water)));
+            lines.push_back(
+                "cluster record entry for " + named(replica) + ": " + spelled(entry.claim) +
+                (entry.reason.empty() ? "" : " (" + entry.reason + ")") + ", log reached " +
+                position_text(entry.surviving.value_or(entry.high_water)));
         }
     if (facts.desired)
         lines.push_back("desired replicas: " + std::to_string(facts.desired->replicas));

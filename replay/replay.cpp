@@ -72,12 +72,13 @@ class Fold {
         if (verdict_.divergence) return;
         const EventSeq due{state_.seq.value + 1};
         if (seq != due) {
-            diverge(due, "the record is missing or out of order", numbered(due), numbered(seq));
+            diverge(due, "the journal record is missing or out of order", numbered(due),
+                    numbered(seq));
             return;
         }
         const auto entry = wire::view_entry(payload);
         if (const auto* error = std::get_if<WireError>(&entry)) {
-            diverge(due, "the record cannot be read", "a journal entry", error->what);
+            diverge(due, "the journal record cannot be read", "a journal entry", error->what);
             return;
         }
         const auto& record = std::get<wire::JournalEntryView>(entry);
@@ -123,7 +124,7 @@ class Fold {
         }
         const Event& event = std::get<Event>(decoded);
         if (event.seq != due) {
-            diverge(due, "the record contains a different event", numbered(due),
+            diverge(due, "the journal record contains a different event", numbered(due),
                     numbered(event.seq));
             return;
         }
@@ -213,17 +214,17 @@ Verdict replay(const Source& source, std::string_view release) {
 }
 
 std::string explain(const Verdict& verdict) {
-    std::string text = std::to_string(verdict.events) + " events agree";
+    std::string text = std::to_string(verdict.events) + " events agree with the journal";
     for (const Writer& writer : verdict.writers)
         if (verdict.writers.size() > 1 || verdict.changed)
-            text += "; from " + numbered(writer.at) + " on release " + writer.release;
+            text += "; release " + writer.release + " starts at " + numbered(writer.at);
     if (verdict.changed)
         text += "; " + numbered(verdict.changed->at) + " is from another release, and " +
                 verdict.changed->what + "\n  then: " + verdict.changed->expected +
                 "\n  now:  " + verdict.changed->got;
     if (verdict.divergence) {
         const Divergence& divergence = *verdict.divergence;
-        text += "; " + numbered(divergence.at) + " does not: " + divergence.what +
+        text += "; " + numbered(divergence.at) + " does not agree: " + divergence.what +
                 "\n  journal: " + divergence.expected + "\n  now:     " + divergence.got;
     }
     if (!verdict.unreadable.empty()) text += "; reading stopped: " + verdict.unreadable;

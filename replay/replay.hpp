@@ -63,7 +63,7 @@ struct Verdict {
 // `release`: of this program, as its agents write it; empty: records without a release.
 Verdict replay(const Source& source, std::string_view release = {});
 
-// "4711 events agree", or where and how they do not.
+// "4711 events agree with the journal", or where and how they do not.
 std::string explain(const Verdict& verdict);
 
 }  // namespace quorate::replay

@@ -447,7 +447,7 @@ void give_up_overdue(State& state) {
     for (const auto& [id, command] : state.in_flight)
         if (state.now >= command.deadline + limits::outcome_grace) overdue.push_back(id);
     for (CommandId id : overdue)
-        fold_outcome(state, CommandEnded{id, Unknown{"no outcome"}, {}});
+        fold_outcome(state, CommandEnded{id, Unknown{"timed out without a result"}, {}});
 }
 
 // After a sleep of the agent or its machine, the agent acts on nothing that it knew before (S12).

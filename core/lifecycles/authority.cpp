@@ -90,7 +90,7 @@ constexpr Rule<AuthorityState> rules[] = {
     {A03,  acquiring, lease_is_gone,         leave_it_to_others, without,   "the lease was not granted; tries again later"},
     {A05,  holding,   lease_is_gone,         leave_it_to_others, without,   "the membership lease was lost"},
     {wait, holding,   work_is_under_way},
-    {A04,  holding,   authority_is_unneeded, release,            releasing, "no work is left that this agent may do; releases the membership lease"},
+    {A04,  holding,   authority_is_unneeded, release,            releasing, "there is no more cluster-wide work for this agent; releases the membership lease"},
     {A06,  releasing, release_has_ended,     pause,              without,   "finished releasing the membership lease"}
 };
 // clang-format on

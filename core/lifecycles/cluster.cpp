@@ -143,13 +143,13 @@ Notice notice_of_loss(const State& state) {
                     std::to_string(best.ordinal.value + 1)};
     if (const auto further = replica_beyond(state.facts, best))
         return {why + "; replica " + std::to_string(further->value) +
-                    " has a longer log, and answers but is not serving",
-                "wait for that replica's agent, or stop the replica"};
+                    " has a longer log and is running, but not serving",
+                "wait for the agent of the replica with the longer log, or stop that replica"};
     if (is_copy(state.facts))
-        return {why + ", in a copy of " + state.facts.record->home,
+        return {why + "; this cluster is a copy of " + state.facts.record->home,
                 "to turn the copy into a separate cluster, run: quorate recover plan"};
     if (state.facts.approved_token && *state.facts.approved_token != plan->token)
-        return {why + "; this is not the plan that was approved",
+        return {why + "; the current recovery plan is not the one that was approved",
                 "review the new plan; run: quorate recover plan"};
     return {why, "bring the lost replicas' volumes back, or run: quorate recover plan"};
 }
@@ -227,7 +227,7 @@ constexpr Rule<ClusterState> rules[] = {
     {wait, quorum_lost, record_is_busy},
     {wait, quorum_lost, survivor_cannot_be_recorded},
     {C18,  quorum_lost, survivor_is_unrecorded,          record_survivor, quorum_lost, "writes this volume's last log position to the record"},
-    {C21,  quorum_lost, rebuild_may_be_ordered,          order_rebuild,   quorum_lost, "the rebuild is approved, or is lossless and needs no approval; requests it in the record"},
+    {C21,  quorum_lost, rebuild_may_be_ordered,          order_rebuild,   quorum_lost, "the rebuild is approved, or is lossless and needs no approval; writes the rebuild request to the record"},
     {C19,  quorum_lost, survivors_had_time,              park,            parked,      "the other replicas did not return in time, and a rebuild cannot start automatically; waits for a person"},
 
     {wait, parked,      order_waits_for_survivor},
@@ -235,7 +235,7 @@ constexpr Rule<ClusterState> rules[] = {
     {C24,  parked,      rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
     {C20,  parked,      quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
     {wait, parked,      record_is_busy},
-    {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or is lossless and needs no approval; requests it in the record"},
+    {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or is lossless and needs no approval; writes the rebuild request to the record"},
     {wait, parked,      survivors_may_return},
     {C26,  parked,      notice_is_outdated,              park,            parked,      "the reason for waiting has changed"},
 

@@ -127,7 +127,7 @@ constexpr Rule<MemberState, View> rules[] = {
 
     {M14,  voting,   is_lost,             note_time, failed,   "the voter's volume or content is lost"},
     {wait, voting,   serves_as_voter},
-    {M21,  voting,   answers_as_learner,  note_time, learning, "the member list and the probe predate the promotion; checks the member again"},
+    {M21,  voting,   answers_as_learner,  note_time, learning, "the voter still appears as a learner in a member list and a probe from before its promotion; checks it again"},
     {M13,  voting,   otherwise,           note_time, suspect,  "the voter stopped serving; it may just be restarting"},
 
     {M18,  suspect,  is_lost,             note_time, failed,   "the unresponsive member's volume or content is lost"},

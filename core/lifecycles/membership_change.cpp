@@ -381,7 +381,7 @@ constexpr Rule<ChangeState> rules[] = {
     {wait, catching_up,   learner_is_silent},
     {H15,  catching_up,   content_is_not_compared,                    compare,     catching_up,   "compares the learner's content with the leader's"},
     {wait, catching_up,   list_is_outdated},
-    {H27,  catching_up,   content_differs,                            remove,      removing,      "the learner's content differs, or it joined without the history; removes it"},
+    {H27,  catching_up,   content_differs,                            remove,      removing,      "the learner's content differs from the leader's, or the learner is stuck at an old revision; removes it"},
     {H16,  catching_up,   content_is_equal,          learner_has_run, promote,     promoting,     "the learner's content matches the leader's at the same revision; promotes the learner"},
 
     {wait, promoting,     list_is_outdated},

@@ -28,8 +28,8 @@ constexpr VersionRule rules[] = {
 
 // For an upgrade to `to`: the releases that must come before it, and what went wrong without them.
 constexpr UpgradeFloor floors[] = {
-    {{3, 6, 0}, {3, 5, 26}, {3, 6, 4},  "older releases omit promotions and removals from the database that 3.6 reads its members from",
-     "etcd#19557, etcd#20793, etcd#20967: 3.5.26 repairs this once it is serving; etcd#20387: 3.6.0 to 3.6.3 fail replaying such a promotion"},
+    {{3, 6, 0}, {3, 5, 26}, {3, 6, 4},  "3.6 reads the member list from the database, and older releases do not write promotions and removals there",
+     "etcd#19557, etcd#20793, etcd#20967: 3.5.26 repairs the database's member list once it is serving; etcd#20387: 3.6.0 to 3.6.3 fail to replay a learner promotion from 3.5"},
     {{3, 7, 0}, {3, 6, 11}, {3, 7, 0},  "etcd requires this", "etcd's upgrade guide to 3.7"},
 };
 // clang-format on

@@ -13,7 +13,7 @@ using enum RecoveryVerdict;
 // clang-format off
 constexpr RecoveryRow table[] = {
 //   id             paused founded member data continues unused wanted   verdict           because
-    {RuleId::D01, { y,     _,      _,     _,   _,        _,     _ },     wait,            "zero replicas are desired: paused, nothing is started and nothing is removed"},
+    {RuleId::D01, { y,     _,      _,     _,   _,        _,     _ },     wait,            "the cluster is paused (zero replicas are desired): nothing is started or removed"},
     {RuleId::D02, { n,     _,      _,     n,   y,        _,     _ },     impossible,      "an existing member cannot restart from an empty volume"},
     {RuleId::D03, { n,     _,      _,     y,   _,        y,     _ },     impossible,      "the volume has data, so etcd has already started on it"},
     {RuleId::D04, { n,     n,      _,     n,   n,        _,     y },     record_empty,      "there is no cluster yet and this volume is empty: the replica can be an initial member"},

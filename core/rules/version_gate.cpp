@@ -82,7 +82,7 @@ Gate skipped_minor(const VersionCase& input) {
     if (!input.has_data || !begins_here(input) || !known(base)) return std::nullopt;
     if (minor_of(input.binary) <= minor_after(base)) return std::nullopt;
     return VersionGate{RuleId::U04,
-                       "the cluster is at etcd " + minor_text(base) + ", the binary is " +
+                       "the cluster is at etcd " + minor_text(base) + ", but the binary is " +
                            to_text(input.binary) + "; no minor release may be skipped",
                        "run " + way_through(minor_after(base)) + " on every replica first"};
 }
@@ -99,7 +99,7 @@ Gate behind_the_others(const VersionCase& input) {
     if (!all_newer && !too_far) return std::nullopt;
     return VersionGate{RuleId::U05,
                        replica(*newest) + " runs etcd " + to_text(newest->version) +
-                           ", the binary is " + to_text(input.binary),
+                           ", but the binary is " + to_text(input.binary),
                        "run " + minor_text(newest->version) + ".x here"};
 }
 
@@ -120,12 +120,13 @@ Gate below_floor(const VersionCase& input) {
     const UpgradeFloor row = upgrade_floor(input.binary);
     const std::string member = below(input, row.floor);
     if (member.empty()) return std::nullopt;
-    std::string why = "before etcd " + minor_text(input.binary) + " every replica must have run " +
-                      to_text(row.floor) + " or later, and " + member;
+    std::string why = "before an upgrade to etcd " + minor_text(input.binary) +
+                      ", every replica must have run " + to_text(row.floor) + " or later, but " +
+                      member;
     if (row.because[0] != '\0') why += std::string("; ") + row.because;
     return VersionGate{RuleId::U06, why,
                        "run " + way_through(minor_of(row.floor)) +
-                           " on every replica until all are serving, then " +
+                           " on every replica until all are serving, then upgrade to " +
                            to_text(input.binary)};
 }
 

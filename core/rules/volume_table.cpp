@@ -261,12 +261,13 @@ Words unknown_event(const State& state) { return {.detail = state.facts.unknown_
 Words unreadable_record(const State& state) { return {.detail = state.facts.record_unreadable}; }
 Words fault_of_volume(const State& state) { return {.detail = state.facts.disk->fault}; }
 Words both_revisions(const State& state) {
-    return {.detail = "from revision " + std::to_string(state.facts.record_before->revision.value) +
-                      " to " + std::to_string(state.facts.record_there->value)};
+    return {.detail = "the record went from revision " +
+                      std::to_string(state.facts.record_before->revision.value) + " to " +
+                      std::to_string(state.facts.record_there->value)};
 }
 Words both_clusters(const State& state) {
     const Facts& facts = state.facts;
-    return {.detail = facts.disk->identity->lineage.value + "; the record belongs to " +
+    return {.detail = facts.disk->identity->lineage.value + "; the record belongs to cluster " +
                       facts.record->lineage.value};
 }
 Words name_so_far(const State& state) {
@@ -293,7 +294,7 @@ Words discontinuity_in_full(const State& state) {
     return with_memory(discontinuity_of(state.facts), state.facts);
 }
 Words both_homes(const State& state) {
-    return {.detail = "created for " + state.facts.record->home + ", but this is " +
+    return {.detail = "the record was created for " + state.facts.record->home + ", but this is " +
                       state.facts.settings.home};
 }
 Words what_is_left(const State& state) {
@@ -307,16 +308,16 @@ Words how_it_was_removed(const State& state) {
 Words why_kept(const State& state) {
     const std::string why =
         state.replica.condemned ? state.replica.reason : discontinuity_of(state.facts);
-    return {.detail = why + ", up to " + text_of(state.facts.disk->last)};
+    return {.detail = why + ", log ends at " + text_of(state.facts.disk->last)};
 }
 Words known_cluster(const State& state) {
     const Ordinal by = *knows_a_cluster(state.facts);
-    return {.detail = "replica " + std::to_string(by.value) + " knows of " +
+    return {.detail = "replica " + std::to_string(by.value) + " knows of cluster " +
                       state.facts.peers.find(by)->report.founded.value};
 }
 
 Words owner_of_volume(const State& state) {
-    return {.detail = "it belongs to replica " +
+    return {.detail = "the mounted volume belongs to replica " +
                       std::to_string(state.facts.disk->identity->ordinal.value)};
 }
 Words cluster_of_volume(const State& state) {
@@ -488,7 +489,7 @@ constexpr Row parks(RuleId id, const char* because, const char* next_step,
 }
 
 constexpr const char* restore_last_copy =
-    "restore the volume to its last state, or restore a snapshot (quorate up --from)";
+    "put this replica's latest data back on the volume, or restore a snapshot (quorate up --from)";
 
 // clang-format off
 constexpr std::array table{
@@ -512,7 +513,7 @@ constexpr std::array table{
 
     row  <rebuild_is_due>                  (X10, rebuild, "a rebuild from this volume is approved; rebuilds the cluster"),
     waits<is_as_approved>                  ("other members from before the rebuild still answer, or may come back"),
-    parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; nothing was moved", restore_last_copy),
+    parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; the data was left in place", restore_last_copy),
     parks<survivor_has_a_volume_of_another_replica>
                                            (X37, "another replica's volume is mounted here, but the pending rebuild needs this replica's own volume",
                                                  "mount this replica's own volume; if it is lost, move the other replica's data away", owner_of_volume),
@@ -531,7 +532,7 @@ constexpr std::array table{
     waits<epoch_cannot_be_opened>          ("the record cannot be written right now"),
     row  <was_rebuilt_since>               (X34, open_epoch, "the record predates the rebuild of this volume; writes the new epoch to the record"),
 
-    parks<only_copy_is_condemned>          (X16, "etcd rejects the data on the only member's volume; nothing was moved", restore_last_copy, name_so_far),
+    parks<only_copy_is_condemned>          (X16, "etcd rejects the data on the only member's volume; the data was left in place", restore_last_copy, name_so_far),
     row  <member_was_removed>              (X17, set_aside, "the record lists no member for this data, or etcd reports that the member was removed; sets the data aside", how_it_was_removed),
     row  <is_condemned>                    (X19, set_aside, "etcd rejects this data; sets it aside", name_of_refusal),
     row  <condemned_data_is_to_be_replaced>(X20, ask_admission, "the data that etcd rejected was set aside; asks to join as a learner", name_so_far),
@@ -545,7 +546,7 @@ constexpr std::array table{
     row  <cluster_may_be_founded>          (X22, report_empty, "there is no cluster yet; writes to the record that this volume is empty"),
     parks<data_has_no_record>              (X23, "there is etcd data on this volume but no cluster record",
                                                  "restore the record, or move the data away if you intend to create a new cluster"),
-    parks<only_copy_does_not_continue>     (X24, "the only member's volume cannot be used; nothing was moved", restore_last_copy, discontinuity_alone),
+    parks<only_copy_does_not_continue>     (X24, "the only member's volume cannot be used; the data was left in place", restore_last_copy, discontinuity_alone),
     row  <data_does_not_continue>          (X25, set_aside, "the volume does not hold this replica's latest data; sets the data aside", discontinuity_in_full),
     parks<only_copy_is_gone>               (X26, "the only member's volume is empty", restore_last_copy),
     waits<admission_cannot_be_asked>       ("the record cannot be written right now"),
@@ -579,7 +580,7 @@ constexpr std::array instead_of_setting_aside{
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
     waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
-    parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; nothing was moved",
+    parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; the data was left in place",
                                    quorum_is_needed_step, why_kept),
 };
 // clang-format on

@@ -34,7 +34,8 @@ void replays(test::World world) {
     const test::MemoryJournal journal = lived(world, numbers, snapshot_after);
     test::classify(snapshot_after > 0, "a snapshot within");
     const replay::Verdict verdict = replay::replay(journal);
-    RC_ASSERT(replay::explain(verdict) == std::to_string(journal.records.size()) + " events agree");
+    RC_ASSERT(replay::explain(verdict) ==
+              std::to_string(journal.records.size()) + " events agree with the journal");
     for (const auto& [seq, entry] : journal.records) {
         const std::string lines = replay::Timeline{}.add(seq, wire::encode_entry(entry));
         RC_ASSERT(lines.starts_with("1970-01-"));

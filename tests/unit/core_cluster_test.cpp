@@ -251,7 +251,7 @@ TEST(Rebuild, OfACopyNeedsAnApprovalAndMakesItAClusterOfItsOwn) {
     state.facts.record->home = "db/db";
     const auto turn = turn_cluster(state);
     EXPECT_EQ("C26 -> parked", moved(turn));
-    EXPECT_NE(turn->next.reason.find("in a copy of db/db"), std::string::npos);
+    EXPECT_NE(turn->next.reason.find("is a copy of db/db"), std::string::npos);
     EXPECT_EQ("copy/db", with_new_epoch(state.facts).home);
 }
 
@@ -266,7 +266,7 @@ TEST(Rebuild, NeedsTheTokenOfExactlyThisPlan) {
     state.facts.approved_token = "of-another-plan";
     const auto turn = turn_cluster(state);
     EXPECT_EQ("C19 -> parked", moved(turn));
-    EXPECT_NE(turn->next.reason.find("not the plan that was approved"), std::string::npos);
+    EXPECT_NE(turn->next.reason.find("not the one that was approved"), std::string::npos);
 }
 
 TEST(Rebuild, IsOrderedFromTheBestSurvivor) {
@@ -293,7 +293,8 @@ State approved_beside(MemberId id, LogIndex index) {
 TEST(Rebuild, WaitsForAMemberThatAnswersAndReachedFurther) {
     const auto turn = turn_cluster(approved_beside(member_id(2), LogIndex{601}));
     ASSERT_EQ("C19 -> parked", moved(turn));
-    EXPECT_EQ("wait for that replica's agent, or stop the replica", turn->next.next_step);
+    EXPECT_EQ("wait for the agent of the replica with the longer log, or stop that replica",
+              turn->next.next_step);
 }
 
 TEST(Rebuild, DoesNotWaitForAMemberThatReachedNoFurther) {

@@ -310,7 +310,7 @@ TEST(PeersMemory, NothingIsFoundedWhileAnotherAgentKnowsACluster) {
     const Step known = observe(state, of_another(2, "0c6e"));
     EXPECT_FALSE(holds<WriteRecord>(known.decision));
     EXPECT_EQ(known.next.replica.phase, ReplicaPhase::parked);
-    EXPECT_NE(known.next.replica.reason.find("replica 2 knows of 0c6e"), std::string::npos)
+    EXPECT_NE(known.next.replica.reason.find("replica 2 knows of cluster 0c6e"), std::string::npos)
         << known.next.replica.reason;
     PeerReported moved_away = of_another(2, "");
     moved_away.report.sequence = 2;

@@ -160,8 +160,9 @@ TEST(VersionGate, EachReplicaBelowTheFloorIsNamed_U06) {
     VersionCase input = swapped(etcd_3_5_old, etcd_3_6);
     EXPECT_TRUE(says(input, "this replica last ran 3.5.23")) << words(input);
     EXPECT_TRUE(says(input, "replica 1 last ran 3.5.23")) << words(input);
-    EXPECT_TRUE(
-        says(input, "run 3.5.x (>= 3.5.26) on every replica until all are serving, then 3.6.16"));
+    EXPECT_TRUE(says(
+        input,
+        "run 3.5.x (>= 3.5.26) on every replica until all are serving, then upgrade to 3.6.16"));
     input.last = etcd_3_5;
     input.others[0].version = etcd_3_5;
     EXPECT_EQ("U06", closed_by(input));

@@ -194,8 +194,9 @@ TEST(VolumeTable, DataOfAnotherClusterIsLeftToAPerson) {
     State state = stopped();
     state.facts.disk->identity->lineage = Lineage{"older"};
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)));
-    EXPECT_EQ("this volume holds data from another cluster: older; the record belongs to 0c6e",
-              turn_replica(state)->next.reason);
+    EXPECT_EQ(
+        "this volume holds data from another cluster: older; the record belongs to cluster 0c6e",
+        turn_replica(state)->next.reason);
     state.facts.record->replicas.erase(Ordinal{0});
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)))
         << "it is not what a removed member left either";
@@ -247,8 +248,8 @@ TEST(VolumeTable, DataThatCannotBeContinuedIsKeptUntilAQuorumServesWithoutIt) {
     none_serves(state, state.facts.settings.policy.quorum_lost_after);
     EXPECT_EQ("X18 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
-        "this volume cannot be used, and no other member is serving; nothing was moved: "
-        "rolled-back, up to term 3 index 600",
+        "this volume cannot be used, and no other member is serving; the data was left in place: "
+        "rolled-back, log ends at term 3 index 600",
         turn_replica(state)->next.reason);
 }
 
@@ -394,7 +395,7 @@ TEST(VolumeTable, AnOrderToRebuildWaitsForAVolumeThatIsMountedElsewhere) {
     EXPECT_EQ("X37 -> parked", moved(turn));
     EXPECT_EQ(
         "another replica's volume is mounted here, but the pending rebuild needs this replica's "
-        "own volume: it belongs to replica 1",
+        "own volume: the mounted volume belongs to replica 1",
         turn->next.reason);
     state.facts.disk->identity->lineage = Lineage{"another"};
     EXPECT_EQ("X09 -> parked", moved(turn_replica(state)));
@@ -509,7 +510,7 @@ TEST(VolumeTable, WhatARemovedMemberLeftStaysWhileNoMemberServes) {
     for (State state : {removed_by_the_record(), removed_by_the_word_of_etcd()}) {
         none_serves(state, state.facts.settings.policy.quorum_lost_after);
         EXPECT_EQ("X18 -> parked", moved(turn_replica(state)));
-        EXPECT_NE(turn_replica(state)->next.reason.find("up to term 3 index 600"),
+        EXPECT_NE(turn_replica(state)->next.reason.find("log ends at term 3 index 600"),
                   std::string::npos);
     }
 }
@@ -550,7 +551,8 @@ TEST(VolumeTable, NothingIsFoundedWhileAnotherAgentKnowsACluster) {
     State state = without_a_cluster();
     state.facts.peers[Ordinal{2}].report.founded = Lineage{"0c6e"};
     EXPECT_EQ("X21 -> parked", moved(turn_replica(state)));
-    EXPECT_NE(turn_replica(state)->next.reason.find("replica 2 knows of 0c6e"), std::string::npos);
+    EXPECT_NE(turn_replica(state)->next.reason.find("replica 2 knows of cluster 0c6e"),
+              std::string::npos);
 }
 
 TEST(VolumeTable, AVolumeThatDoesNotContinueItsMemberIsSetAsideUnderItsCause) {
@@ -606,7 +608,7 @@ TEST(VolumeTable, TheOnlyMembersVolumeIsNeverMoved) {
     state.facts.record = record(1);
     roll_back(state);
     EXPECT_EQ("X24 -> parked", moved(turn_replica(state)));
-    EXPECT_EQ("the only member's volume cannot be used; nothing was moved: rolled-back",
+    EXPECT_EQ("the only member's volume cannot be used; the data was left in place: rolled-back",
               turn_replica(state)->next.reason);
 }
 

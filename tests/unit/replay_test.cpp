@@ -125,7 +125,8 @@ TEST_F(Replay, OfSomeMistakesTheFirstIsReported) {
         Drop(seq + 1);
         EXPECT_EQ(Verdict(), std::to_string(seq) + ": the resulting state differs");
         Entry(seq).digest ^= 1;
-        EXPECT_EQ(Verdict(), std::to_string(seq + 1) + ": the record is missing or out of order");
+        EXPECT_EQ(Verdict(),
+                  std::to_string(seq + 1) + ": the journal record is missing or out of order");
         journal_ = whole;
     }
 }
@@ -141,19 +142,19 @@ TEST_F(Replay, AnotherEventIsLocatedWhereItActs) {
 TEST_F(Replay, ADroppedRecordIsLocated) {
     Live(10);
     Drop(4);
-    EXPECT_EQ(Verdict(), "4: the record is missing or out of order");
+    EXPECT_EQ(Verdict(), "4: the journal record is missing or out of order");
 }
 
 TEST_F(Replay, SwappedRecordsAreLocated) {
     Live(10);
     std::swap(journal_.records[3], journal_.records[4]);
-    EXPECT_EQ(Verdict(), "4: the record is missing or out of order");
+    EXPECT_EQ(Verdict(), "4: the journal record is missing or out of order");
 }
 
 TEST_F(Replay, SwappedContentIsLocated) {
     Live(10);
     std::swap(Entry(4), Entry(5));
-    EXPECT_EQ(Verdict(), "4: the record contains a different event");
+    EXPECT_EQ(Verdict(), "4: the journal record contains a different event");
 }
 
 TEST_F(Replay, AnEventThatCannotBeReadIsLocated) {
@@ -226,8 +227,8 @@ TEST_F(ReplayOfTwoReleases, WhatTheOtherDecidedStandsAndTheChangeIsNamed) {
     EXPECT_EQ(verdict.writers, writers);
     ASSERT_TRUE(verdict.changed);
     EXPECT_EQ(verdict.changed->at, EventSeq{changed_});
-    EXPECT_NE(replay::explain(verdict).find("from event " + std::to_string(taken_over_) +
-                                            " on release 0.2.0 b"),
+    EXPECT_NE(replay::explain(verdict).find("release 0.2.0 b starts at event " +
+                                            std::to_string(taken_over_)),
               std::string::npos)
         << replay::explain(verdict);
 }

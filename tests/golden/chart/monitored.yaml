@@ -1083,7 +1083,7 @@ spec:
             summary: "cluster ns/q, in the last 15m: another program changed or deleted the cluster record"
             description: |-
               Quorate: restores the record each time
-              next step: exclude this ConfigMap from GitOps and restore tools, or set quorate.admissionPolicy.enabled to true; its metadata may name the tool: kubectl get configmap q-record --namespace ns --output yaml --show-managed-fields
+              next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap q-record --namespace ns --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
           expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
           for: 5m
