@@ -87,8 +87,8 @@ Result<Journaling::Opened> Journaling::open(const std::filesystem::path& path,
     if (!opened) return tl::unexpected(opened.error());
     Opened result;
     if (!opened->what.empty())
-        result.note = "the journal was " + std::string(journal::name_of(opened->condition)) + ": " +
-                      opened->what +
+        result.note = "the journal had a problem (" +
+                      std::string(journal::name_of(opened->condition)) + "): " + opened->what +
                       (opened->set_aside.empty() ? "" : "; it is kept as " + opened->set_aside);
     auto folded = fold_journal(*opened->journal, release);
     if (!folded) return tl::unexpected(folded.error());

@@ -192,7 +192,7 @@ void Peers::doubt(const char* why, const std::string& what) {
     Instant& warned_at = warned_at_[why];
     if (warned_at != Instant{} && now < warned_at + warn_period) return;
     warned_at = now;
-    hooks_.warn(std::string("a report between agents was refused, ") + why + ": " + what);
+    hooks_.warn(std::string("a report between agents was refused (") + why + "): " + what);
 }
 
 std::optional<PeerReport> Peers::next_report() {

@@ -78,8 +78,8 @@ void StoreFeed::learn_what_a_stop_means() {
             if (incoming) return hooks_.post(StopRequested{});
             if (clock::since_boot() >= stop_asked_at_ + desired_wait_) {
                 log_.line(log::Level::warning,
-                          "cannot read the number of desired replicas: etcd is stopped as for "
-                          "a restart, and its member stays");
+                          "cannot read the desired replica count, so this stop is treated as a "
+                          "restart: etcd stops, but its member is not removed");
                 return hooks_.post(StopRequested{});
             }
             if (!hooks_.facts().stop_requested) hooks_.post(StopRequested{.desired_unread = true});

@@ -106,7 +106,7 @@ std::vector<std::string> reasons_to_keep(const std::vector<Taken>& all, const Re
             if (all[i].*is) return add(reasons[i], reason);
     };
     keep_newest(&Taken::proven, "newest verified");
-    keep_newest(&Taken::drilled, "newest restored by a drill");
+    keep_newest(&Taken::drilled, "newest to pass a restore drill");
     return reasons;
 }
 

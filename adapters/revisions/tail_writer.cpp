@@ -147,9 +147,9 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
     const auto own = log_.hash(reached_, said->compact_revision);
     if (!own) return false;
     if (*own != said->hash)
-        return refused(
-            "differs from the member's changes up to revision " + std::to_string(reached_.value),
-            snapshot_.name);
+        return refused("the backup's hash does not match the member's at revision " +
+                           std::to_string(reached_.value),
+                       snapshot_.name);
     log_.forget(reached_, said->compact_revision);
     return true;
 }

@@ -70,10 +70,10 @@ class Sqlite final : public Connection {
         std::error_code error;
         const fs::path log = file_.string() + "-wal";
         if (is_fixed && fs::exists(log, error) && fs::file_size(log, error) > 0)
-            return refused(
-                "its newest rows are in " + log.filename().string() +
-                    ", which can only be read in a writable directory; copy both files to one",
-                file_);
+            return refused("its newest rows are in " + log.filename().string() +
+                               ", which cannot be read in a read-only directory; copy both files "
+                               "to a writable directory",
+                           file_);
         sqlite3* opened = nullptr;
         const int mode = access == Access::read ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
         const std::string fixed = "file:" + escaped(file_) + "?immutable=1";

@@ -58,7 +58,7 @@ Result<S3Access> find_s3_access() {
     access.key.secret = variable({"AWS_SECRET_ACCESS_KEY"});
     access.session = variable({"AWS_SESSION_TOKEN"});
     if (access.key.id.empty() != access.key.secret.empty())
-        return refused("must be set as well",
+        return refused("is not set; set both the access key ID and the secret access key",
                        access.key.id.empty() ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY");
     if (access.key.id.empty())
         if (auto read = read_profile(access); !read) return tl::unexpected(read.error());

@@ -33,7 +33,7 @@ std::vector<RuleId> every_row() {
     return rules;
 }
 
-// One line "rules: 250 of 264 met, 14 waived", and what is missing.
+// One line "rules: 250 of 264 covered, 14 waived", and what is missing.
 class Tally {
   public:
     Tally(const char* what, const std::vector<std::string>& waived, CoverageReport& report)
@@ -52,7 +52,8 @@ class Tally {
     // `demanded`: also lists the cells that were never met, not only their number.
     void finish(bool demanded) {
         report_.text += std::string(what_) + ": " + std::to_string(met_) + " of " +
-                        std::to_string(all_) + " met, " + std::to_string(excused_) + " waived\n";
+                        std::to_string(all_) + " covered, " + std::to_string(excused_) +
+                        " waived\n";
         if (!demanded) return;
         for (const std::string& name : never_)
             report_.text += "  never: " + name + "\n";
@@ -100,7 +101,7 @@ std::size_t Coverage::cells() const {
 CoverageReport report_of(const Coverage& coverage, const std::vector<std::string>& waived) {
     CoverageReport report;
     Tally rules("rules", waived, report);
-    Tally beside("rules beside a family of faults", waived, report);
+    Tally beside("combinations of rule and fault family", waived, report);
     for (const RuleId rule : every_row()) {
         rules.cell(coverage.has(rule), rule_name(rule));
         for (std::size_t family = 0; family < families; ++family)
@@ -109,7 +110,7 @@ CoverageReport report_of(const Coverage& coverage, const std::vector<std::string
     }
     rules.finish(true);
     beside.finish(false);
-    Tally sometimes("rare truths", waived, report);
+    Tally sometimes("rare situations", waived, report);
     for (std::size_t i = 0; i < sometimes_count; ++i)
         sometimes.cell(coverage.has(static_cast<Sometimes>(i)), truths[i]);
     sometimes.finish(true);

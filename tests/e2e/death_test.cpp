@@ -102,7 +102,7 @@ TEST_F(Death, AnAgentThatCannotLearnWhatIsDesiredStopsAsForARestart) {
     cluster().signal_agent(1, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
     const std::string log = text_of(cluster().layout().log(Ordinal{1}) / "agent.log");
-    EXPECT_NE(log.find("etcd is stopped as for a restart"), std::string::npos) << log;
+    EXPECT_NE(log.find("this stop is treated as a restart"), std::string::npos) << log;
     EXPECT_NE(log.find("exit: asked to stop"), std::string::npos) << log;
     std::ofstream(desired) << before;
     expect_same_members(ids);

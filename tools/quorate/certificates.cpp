@@ -187,7 +187,7 @@ class InPods final : public AuthorityPlace {
                                          "; repeat this command once the pod is ready");
     }
     std::string for_clients() const override {
-        return "clients now need, from Secret " + name_ +
+        return "clients now need the following from Secret " + name_ +
                ":\n"
                "  ca.crt   both CAs\n"
                "  a certificate signed with ca.key; certificates from the old CA stop working at "

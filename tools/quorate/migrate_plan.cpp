@@ -158,11 +158,11 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
          "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
     });
     for (const std::string& key : survey.too_large)
-        std::cout << "above etcd's request limit, so it can be read but not changed: " << key
-                  << "\n";
+        std::cout << "this key exceeds etcd's request size limit; it can be read, but not changed: "
+                  << key << "\n";
     for (const auto& keys : trial.names.alike)
-        std::cout << "the same key in MySQL, but separate keys in etcd: " << render_names(keys)
-                  << "\n";
+        std::cout << "MySQL treats these keys as one, but etcd will keep them separate: "
+                  << render_names(keys) << "\n";
     std::cout
         << "Every revision is kept. The old store keeps its data, and refuses writes afterwards.\n"
         << "To migrate: " << apply << std::endl;

@@ -54,7 +54,7 @@ Surplus find_surplus(const revisions::Listed& listed, const revisions::Retention
             const auto pieces = revisions::pieces_of(listed.objects, snapshots[i]);
             if (reasons[i].empty() && !pieces.empty() &&
                 pieces.back().complete_at > now - history_for)
-                reasons[i] = "changes of the last day";
+                reasons[i] = "has changes from the last 24 hours";
         }
         for (std::size_t i = 0; i < all.size(); ++i)
             if (reasons[i].empty())
@@ -68,7 +68,7 @@ Surplus find_surplus(const revisions::Listed& listed, const revisions::Retention
 }
 
 std::string render(const Surplus& surplus) {
-    std::vector<std::vector<std::string>> rows{{"NAME", "SIZE", "KEPT AS"}};
+    std::vector<std::vector<std::string>> rows{{"NAME", "SIZE", "REASON TO KEEP"}};
     for (const auto& [snapshot, reason] : surplus.kept)
         rows.push_back({snapshot.name, render_size(snapshot.size), reason});
     for (const revisions::Manifest& one : surplus.snapshots)

@@ -71,7 +71,7 @@ Result<std::vector<api::Explained>> last_decisions(const journal::Source& source
 }
 
 Result<api::Explained> decision_at(const journal::Source& source, EventSeq seq) {
-    const std::string range = "this journal holds " + std::to_string(source.first().value) +
+    const std::string range = "this journal holds events " + std::to_string(source.first().value) +
                               " to " + std::to_string(source.last().value);
     std::optional<Result<api::Explained>> found;
     auto read = source.for_each(seq, [&](EventSeq at, std::string_view bytes) {

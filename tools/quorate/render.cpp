@@ -161,12 +161,12 @@ std::string render_backup(const Json& backup) {
     const Instant drilled{backup.value("drilled_at_us", std::int64_t{0})};
     const std::string failed = backup.value("drill_trouble", "");
     if (stored == Instant{})
-        return text + "starting: takes a snapshot, or continues an earlier one\n";
+        return text + "starting with a new snapshot, or resuming from an earlier one\n";
     return text + "has every change up to " + utc_text(stored) +
            (proven == Instant{} ? ", not compared with a member yet"
                                 : ", verified up to " + utc_text(proven)) +
-           (drilled == Instant{} ? "" : ", restored by a drill at " + utc_text(drilled)) + waiting +
-           "\n" + (failed.empty() ? "" : failed + "\n");
+           (drilled == Instant{} ? "" : ", passed a restore drill at " + utc_text(drilled)) +
+           waiting + "\n" + (failed.empty() ? "" : failed + "\n");
 }
 
 bool any_control_plane(const Json& members) {

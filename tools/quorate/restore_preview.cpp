@@ -25,7 +25,7 @@ std::string render(const revisions::Comparison& changes) {
         rows.push_back(
             {kind, std::to_string(of.lost), std::to_string(of.back), std::to_string(of.older)});
     std::string text =
-        rows.size() == 1 ? "no object changes\n"
+        rows.size() == 1 ? "no objects will change\n"
                          : render_table(rows) +
                                "LOST: created after the snapshot, will be deleted; BACK: deleted "
                                "after it, will return; OLDER: changed after it, will be reverted\n";

@@ -51,7 +51,7 @@ Result<void> check_fits(const RestorePlace& place, const fs::path& snapshot) {
 Failure advised(Failure failure, const disk::Volume& volume) {
     const auto kept = disk::kept_data(volume);
     if (is_full_disk(failure) && kept && !kept->empty())
-        failure.what += ", such as data that was set aside: quorate set-aside list";
+        failure.what += ", for example by deleting set-aside data; see quorate set-aside list";
     return failure;
 }
 

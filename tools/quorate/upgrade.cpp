@@ -57,7 +57,7 @@ Exit one(const Upgrade& upgrade, Ordinal ordinal) {
     const Outcome back = restart(upgrade.layout, ordinal, upgrade.timeout);
     const std::string state = back.came == Came::serves
                                   ? "it is serving with its previous etcd again"
-                                  : "with its previous etcd: " + back.why;
+                                  : "switching back to its previous etcd also failed: " + back.why;
     return fail(outcome.came == Came::parked ? Exit::refused : Exit::timed_out,
                 name + " failed to switch to " + upgrade.etcd.path.string() + ": " + outcome.why +
                     " (" + state + ")");

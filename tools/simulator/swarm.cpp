@@ -120,7 +120,7 @@ std::string text_of(const SwarmReport& report) {
         text += "  " + std::to_string(count) + "  " + counter.name;
         text += count == 0 ? "  <- never exercised, so this check proves nothing\n" : "\n";
     }
-    return text + "  " + std::to_string(report.coverage.cells()) + "  coverage cells reached\n";
+    return text + "  " + std::to_string(report.coverage.cells()) + "  distinct cases covered\n";
 }
 
 }  // namespace quorate::cli

@@ -290,8 +290,8 @@ Exit coverage(const Asked& asked) {
     if (!report) return Exit::usage;
     const sim::CoverageReport met = sim::report_of(report->coverage, waived);
     std::cout << (met.never.empty() ? "PASS " : "FAIL ") << report->coverage.cells()
-              << " cells covered in " << report->lives << " simulations, " << met.never.size()
-              << " neither covered nor waived\n"
+              << " distinct cases covered in " << report->lives << " simulations, "
+              << met.never.size() << " required cases missing\n"
               << met.text
               << "faults: times requested, times applied and, for lasting faults, times they had "
                  "an effect:\n";
@@ -299,7 +299,7 @@ Exit coverage(const Asked& asked) {
         const auto& kind = sim::kind_of(static_cast<sim::Fault>(i));
         const auto& count = report->injected[i];
         std::cout << "  " << kind.verb << ": " << count.asked << ", " << count.took
-                  << (count.felt == 0 ? "" : ", met " + std::to_string(count.felt))
+                  << (count.felt == 0 ? "" : ", " + std::to_string(count.felt))
                   << (count.took == 0 ? "  <- never" : "") << '\n';
     }
     if (!report->failures.empty()) return static_cast<Exit>(report->exit_code());
@@ -434,7 +434,7 @@ void add_sim_verbs(const Verb& program) {
     add_which(one);
     one.add_option("--scenario", asked->scenario, "a scenario file with expectations")
         .excludes({"--seed", "--tape"});
-    one.add_flag("--rewrite", asked->rewrite, "writes the result into the file")
+    one.add_flag("--rewrite", asked->rewrite, "writes the actual result into the scenario file")
         .needs("--scenario");
     one.add_flag("--trace", asked->trace, "prints a trace in columns, one line per transition");
     one.add_flag("--story", asked->story, "describes every decision in words")

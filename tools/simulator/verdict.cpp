@@ -63,7 +63,7 @@ std::string details_of(const sim::RunVerdict& verdict) {
 
 std::string progress_line(const SwarmReport& so_far, double seconds, std::size_t new_cells) {
     return formatted("%" PRIu64 " seeds, %.4f virtual years, %" PRIu64
-                     " events/s, %zu new cells, %zu failed",
+                     " events/s, %zu new cases covered, %zu failed",
                      so_far.lives, seconds_of(so_far.virtual_time) / year_s,
                      per_second(so_far.events, seconds), new_cells, so_far.failures.size());
 }

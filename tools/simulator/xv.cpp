@@ -190,9 +190,9 @@ std::string text_of(const XvResult& result) {
     std::string text =
         (result.good() ? "PASS " : "FAIL ") + to_text(result.version) + " " + result.file;
     if (!result.good()) return text + ": " + result.trouble;
-    if (!result.real_only.empty()) return text + " (real only: " + result.real_only + ")";
+    if (!result.real_only.empty()) return text + " (real etcd only: " + result.real_only + ")";
     if (result.yield > 1)
-        text += " (" + std::to_string(result.yield) + " outcomes of the model in " +
+        text += " (the model gave " + std::to_string(result.yield) + " different outcomes in " +
                 std::to_string(result.seeds) + " event orderings)";
     return text;
 }

@@ -212,7 +212,7 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
     const Ran prepared = quorate({"certificates", "rotate", "one", "--authority"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
     EXPECT_THAT(prepared.out,
-                AllOf(HasSubstr("clients now need, from Secret one-etcd-certs"),
+                AllOf(HasSubstr("clients now need the following from Secret one-etcd-certs"),
                       HasSubstr("kubectl quorate certificates rotate one --namespace")));
     EXPECT_EQ(pki::stage_of(authority()), pki::Stage::next_signs);
     EXPECT_EQ(pki::fingerprints_in(authority().certificates).size(), 2U);

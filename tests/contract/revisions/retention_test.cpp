@@ -68,7 +68,7 @@ TEST(Retention, NeverLetsTheNewestOneGoThatADrillRestored) {
     all[0].drilled = all[1].drilled = true;
     const auto reasons = reasons_to_keep(all, *parse_retention("last=1"), now);
     EXPECT_EQ(reasons[0], "");
-    EXPECT_EQ(reasons[1], "newest restored by a drill");
+    EXPECT_EQ(reasons[1], "newest to pass a restore drill");
 }
 
 TEST(Retention, RefusesWhatItDoesNotKnow) {

@@ -153,7 +153,9 @@ TEST_F(S3Server, ARefusalNamesItsCauseAndTheNextStep) {
         << refusal_of("s3://backups");
     EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the access key and its permissions"));
     set("AWS_ACCESS_KEY_ID", "");
-    EXPECT_EQ(refusal_of("s3://backups"), "AWS_ACCESS_KEY_ID: must be set as well");
+    EXPECT_EQ(
+        refusal_of("s3://backups"),
+        "AWS_ACCESS_KEY_ID: is not set; set both the access key ID and the secret access key");
     set("AWS_SECRET_ACCESS_KEY", "");
     set("AWS_SHARED_CREDENTIALS_FILE", dir / "credentials");
     EXPECT_NE(refusal_of("s3://backups").find("needs AWS_ACCESS_KEY_ID"), std::string::npos);

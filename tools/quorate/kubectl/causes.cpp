@@ -112,7 +112,8 @@ class Inquiry {
         const std::string sizes =
             "controlPlane.statefulSet.resources or .persistence.volumeClaim.size";
         if (const auto values = values_required_by(message); !values.empty()) {
-            cause.step = "set the values that the quota requires" + kept_in_values(values);
+            cause.step = "the quota requires resource requests or limits; make this change" +
+                         kept_in_values(values);
             cause.command = to_set(values);
         } else if (mentions(message, "exceeded quota")) {
             cause.step = "raise the namespace's quota, or lower " + sizes;

@@ -63,7 +63,7 @@ class Resize {
         if (const Exit done = restart_pods(); done != Exit::ok) return done;
         const Bytes quota = std::min(host::quota_of_claim(size_), host::largest_quota(size_));
         std::cout << cluster_.name() << " now has volumes of " << arguments_.storage
-                  << ". etcd's quota is up to " << render_size(quota.value)
+                  << ". etcd's quota is now at most " << render_size(quota.value)
                   << ", unless extraArgs sets --quota-backend-bytes.\nUpdate your values file: "
                      "controlPlane.statefulSet.persistence.volumeClaim.size: "
                   << arguments_.storage << std::endl;
