@@ -10,17 +10,17 @@ namespace {
 
 constexpr const char* truths[] = {
     "a majority lost its volumes",
-    "a journal lost in a repair",
+    "a journal is lost during a repair",
     "a leader is removed",
     "an agent dies between removal and addition",
     "an approved rebuild is interrupted",
-    "authority lost in a repair",
-    "no API in a repair",
-    "content differs in a repair",
-    "NOSPACE beside a repair",
-    "scaled in a repair",
+    "authority is lost during a repair",
+    "the API is unavailable during a repair",
+    "content differs during a repair",
+    "NOSPACE is raised during a repair",
+    "the cluster is scaled during a repair",
     "two volumes lost one after the other",
-    "a person removes in a repair",
+    "a person removes a member during a repair",
 };
 static_assert(std::size(truths) == sometimes_count);
 

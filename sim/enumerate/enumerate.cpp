@@ -98,7 +98,7 @@ std::optional<Reference> reference_of(const std::string& name, const std::string
     reference.tape = std::move(*tape);
     reference.verdict = run_noted(reference.tape, reference.commands);
     if (reference.verdict.ending == Ending::converged) return reference;
-    why = "without another fault: " + text_of(reference.verdict);
+    why = "the reference scenario fails without an added fault: " + text_of(reference.verdict);
     return std::nullopt;
 }
 
@@ -246,8 +246,8 @@ std::string text_of(const EnumerateReport& report) {
     }
     char line[256];
     std::snprintf(line, sizeof line,
-                  "%s %" PRIu64 " boundaries, %zu cells of reference and fault, %" PRIu64
-                  " lives, in %" PRIu64 " the fault applied, %zu failed, %" PRIu64
+                  "%s %" PRIu64 " commands, %zu combinations of scenario and fault, %" PRIu64
+                  " lives (the fault took effect in %" PRIu64 "), %zu failed, %" PRIu64
                   " parked for a proven reason, digest=%016" PRIx64,
                   report.failures.empty() ? "PASS" : "FAIL", report.boundaries, report.cells.size(),
                   report.lives, took, report.failures.size(), parked, report.digest);
@@ -270,7 +270,7 @@ std::string cells_text(const EnumerateReport& report) {
 
 std::string text_of(const BoundaryFailure& failure) {
     return "FAIL " + failure.life.where + "\n  " + failure.verdict.what +
-           "\n  to see it again, put this in a file F: quorate sim run --tape F\n" +
+           "\n  to reproduce, save the following as FILE and run: quorate sim run --tape FILE\n" +
            text_of(failure.life.tape, failure.life.where);
 }
 
@@ -294,8 +294,9 @@ std::vector<std::string> unmet(const EnumerateReport& report,
             return one.reference == cell.reference && one.fault == cell.fault;
         });
         const std::string name = cell.fault + " in " + cell.reference;
-        if (cell.took == 0 && !waived) found.push_back(name + " never applies");
-        if (cell.took > 0 && waived) found.push_back(name + " applies, and is waived");
+        if (cell.took == 0 && !waived) found.push_back(name + " never takes effect");
+        if (cell.took > 0 && waived)
+            found.push_back(name + " takes effect, so its waiver is obsolete");
     }
     return found;
 }

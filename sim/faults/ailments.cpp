@@ -114,15 +114,17 @@ void Episodes::refresh_binary(std::uint8_t o, std::uint32_t release) {
 
 std::string Episodes::still_suffers(std::uint8_t o) const {
     const Medium& medium = world_.cluster.medium(o);
-    if (!medium.sound() || medium.slow != Span{}) return "still has a volume that suffers";
-    if (world_.cluster.surroundings(o) != Surroundings{}) return "still has an etcd that suffers";
-    if (world_.network.expired(o)) return "still has a certificate of no use";
-    if (world_.agents[o]->halted()) return "still has an agent that met what it does not know";
-    if (world_.network.swallows(o, o)) return "is still sent nothing that is large";
-    if (world_.agents[o]->pace() != Agent::usual_pace) return "still has a clock of its own pace";
+    if (!medium.sound() || medium.slow != Span{}) return "still has a faulty or slow volume";
+    if (world_.cluster.surroundings(o) != Surroundings{})
+        return "still has a fault that affects its etcd";
+    if (world_.network.expired(o)) return "still has an invalid certificate";
+    if (world_.agents[o]->halted()) return "still has an agent halted by an unknown event";
+    if (world_.network.swallows(o, o)) return "still loses large messages";
+    if (world_.agents[o]->pace() != Agent::usual_pace)
+        return "still has a clock that runs fast or slow";
     if (world_.agents[o]->posts_twice()) return "still gets every event twice";
-    if (left_over_[o]) return "still has an etcd that is left over";
-    return wrong_[o] != 0 ? "still has the wrong etcd" : "";
+    if (left_over_[o]) return "still has a leftover etcd process";
+    return wrong_[o] != 0 ? "still has the wrong etcd binary" : "";
 }
 
 bool Episodes::wipe_most(std::uint8_t first) {

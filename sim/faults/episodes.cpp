@@ -459,19 +459,22 @@ std::vector<std::string> Episodes::audit() const {
     for (const Active& active : active_)
         found.push_back(text_of(active.episode));
     if (!planned_.empty()) found.push_back("a fault still waits for its command");
-    if (!world_.network.whole()) found.push_back("the network is not whole");
-    if (world_.network.weather != Network::Weather{}) found.push_back("messages still suffer");
-    if (world_.api.trouble != Api::Trouble{}) found.push_back("the API still ails");
-    if (world_.names.trouble != Names::Trouble{}) found.push_back("the DNS still ails");
-    if (world_.host != HostTrouble{}) found.push_back("the host still ails");
+    if (!world_.network.whole()) found.push_back("some connections are still blocked");
+    if (world_.network.weather != Network::Weather{})
+        found.push_back("the network is still unreliable");
+    if (world_.api.trouble != Api::Trouble{}) found.push_back("the API still has a fault");
+    if (world_.names.trouble != Names::Trouble{}) found.push_back("DNS still has a fault");
+    if (world_.host != HostTrouble{}) found.push_back("the host still has a fault");
     if (world_.lost_answers_percent != 0) found.push_back("answers are still lost");
     if (world_.conflicts_percent != 0) found.push_back("writes still conflict");
     for (std::uint8_t o = 0; o < World::size; ++o) {
         const std::string name = "replica " + std::to_string(int{o});
-        if (world_.pods[o].held) found.push_back(name + " is still held");
-        if (world_.agents[o]->frozen()) found.push_back("the agent of " + name + " still rests");
-        if (world_.cluster.process(o).frozen) found.push_back("etcd of " + name + " still rests");
-        if (world_.agents[o]->crash_planned()) found.push_back(name + " is still to crash");
+        if (world_.pods[o].held) found.push_back(name + " is still kept from starting");
+        if (world_.agents[o]->frozen())
+            found.push_back("the agent of " + name + " is still frozen");
+        if (world_.cluster.process(o).frozen)
+            found.push_back("etcd of " + name + " is still frozen");
+        if (world_.agents[o]->crash_planned()) found.push_back(name + " still has a crash pending");
         if (world_.watch_lag[o] != Span{}) found.push_back(name + " still has a lagging watch");
         if (const std::string what = still_suffers(o); !what.empty())
             found.push_back(name + " " + what);

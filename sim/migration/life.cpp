@@ -89,9 +89,10 @@ class MigrationWorld final : MigrationPorts {
 
         expect(migration_replays(before, aborts, journal_), "the journal does not replay");
         if (phase_ != closing && phase_ != reverting)
-            expect(is_closed_ == (phase_ == done), "the phase is wrong about the source");
+            expect(is_closed_ == (phase_ == done),
+                   "the phase does not match whether the source accepts writes");
         else if (!is_killed_ && !reopening_failed_)
-            expect(!is_closed_, "the command left the source closed");
+            expect(!is_closed_, "the command left the source closed to writes");
         if (phase_ == aborted && !target_is_used_)
             expect(target_.empty(), "abort left a copy in the target");
         if (phase_ == done) use_target();
@@ -112,8 +113,8 @@ class MigrationWorld final : MigrationPorts {
         phase_ = phase;
         if (phase == done) {
             source_.await_writers();
-            expect(target_ == source_.acknowledged(), "a key was lost or revived");
-            expect(reached_ == source_.newest(), "the revision differs");
+            expect(target_ == source_.acknowledged(), "a key was lost, or a deleted key came back");
+            expect(reached_ == source_.newest(), "the revisions of source and target differ");
         }
         return dies() ? Saved::unknown : Saved::yes;
     }
@@ -193,7 +194,7 @@ class MigrationWorld final : MigrationPorts {
     }
 
     void empty_target() {
-        expect(!target_is_used_, "data of the target's clients was replaced");
+        expect(!target_is_used_, "data that clients wrote to the target was replaced");
         target_ = read_ = {};
         reached_ = 0;
     }

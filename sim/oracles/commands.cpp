@@ -21,8 +21,8 @@ bool is_upkeep(const CommandBody& body) {
 // still arrive. S21: no agent acts in a hot loop.
 void Oracles::issued(std::uint8_t agent, const Command& command) {
     if (command.id <= last_command_[agent])
-        report("S16", name(Ordinal{agent}) + " uses the number of command " +
-                          std::to_string(command.id.value) + " again");
+        report("S16",
+               name(Ordinal{agent}) + " reuses command number " + std::to_string(command.id.value));
     last_command_[agent] = command.id;
     intents_.issued(agent, command);
     if (const auto* removal = std::get_if<RemoveMember>(&command.body))
@@ -36,7 +36,7 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
     findings_.counts.commands_most = std::max(findings_.counts.commands_most, spent.commands);
     findings_.counts.starts_most = std::max(findings_.counts.starts_most, spent.starts);
     if (spent.commands == commands_per_minute)
-        report("S21", name(Ordinal{agent}) + " gave " + std::to_string(commands_per_minute) +
+        report("S21", name(Ordinal{agent}) + " issued " + std::to_string(commands_per_minute) +
                           " commands in a minute, the last of them " + name_of(command.body));
     if (spent.starts == starts_per_minute)
         report("S21", name(Ordinal{agent}) + " started etcd " + std::to_string(starts_per_minute) +
@@ -73,7 +73,7 @@ void Oracles::stamping(std::uint8_t o, const StampVolume& stamp) {
                       world_.volumes[o].identity &&
                       world_.volumes[o].identity->nonce == stamp.identity.nonce;
     if (known->second != now && !late)
-        report("S5", name(Ordinal{o}) + " stamps its volume with a nonce that was used before");
+        report("S5", name(Ordinal{o}) + " writes a previously used nonce to its volume");
 }
 
 bool Oracles::some_member_served_just_now() const {
@@ -128,8 +128,8 @@ void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     for (const auto& [ordinal, entry] : candidates)
         if (entry.surviving &&
             (chosen == nullptr || !chosen->surviving || *chosen->surviving < *entry.surviving))
-            report("S7", name(order.survivor) + " is to be rebuilt from, and " + name(ordinal) +
-                             " has more");
+            report("S7", name(order.survivor) + " is chosen for the rebuild although " +
+                             name(ordinal) + " has a more recent log");
     const bool approved =
         std::find(approved_.begin(), approved_.end(),
                   Approval{now->epoch, order.survivor, order.position}) != approved_.end();
@@ -154,7 +154,7 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
         if (other != o && visible && old != nullptr && old->cluster == volume.data->cluster &&
             p.answers() && p.up_since + unknowable < world_.kernel.now)
             report("S3", name(Ordinal{o}) + " is rebuilt while " + name(Ordinal{other}) +
-                             " runs in the epoch before");
+                             " still runs in the previous epoch");
     }
     const auto writes =
         std::count_if(volume.data->log.begin(), volume.data->log.end(),
@@ -162,9 +162,9 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const std::int64_t first =
         static_cast<std::int64_t>(volume.data->revision_base + how.bump.value) + writes + 1;
     if (first <= highest_.value)
-        report("S8", "rebuilt from " + name(Ordinal{o}) + " the cluster begins at revision " +
-                         std::to_string(first) + " after " + std::to_string(highest_.value) +
-                         " was acknowledged");
+        report("S8", "the cluster rebuilt from " + name(Ordinal{o}) + " begins at revision " +
+                         std::to_string(first) + " although revision " +
+                         std::to_string(highest_.value) + " was acknowledged");
 }
 
 // S13: the leader is defragmented last.
@@ -200,8 +200,8 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
         for (const View& view : conf)
             if (std::find(disarm->accused.begin(), disarm->accused.end(), view.id) !=
                 disarm->accused.end())
-                report("S13",
-                       "CORRUPT is disarmed while the accused " + hex(view.id) + " is a member");
+                report("S13", "the CORRUPT alarm for " + hex(view.id) +
+                                  " is disarmed while it is still a member");
     if (const auto* remove = std::get_if<RemoveMember>(&command.body))
         for (const View& view : conf)
             if (view.id == remove->member_id && !view.learner) check_evidence_of_loss(agent, view);
@@ -249,7 +249,8 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     const bool surprised = world_.by_hand_at != Instant{} &&
                            std::max(runs_since, world_.by_hand_at) + unknowable > world_.kernel.now;
     if (!same && !surprised)
-        report("S12", name(Ordinal{agent}) + " changes the members on a list that is not so: " +
+        report("S12", name(Ordinal{agent}) +
+                          " changes the membership based on a stale member list: " +
                           name_of(command.body));
 }
 
@@ -285,7 +286,7 @@ void Oracles::check_evidence_of_loss(std::uint8_t agent, const View& target) {
     const bool reachable = world_.network.linked(agent, o) &&
                            world_.network.linked_since(agent, o) < lately && steady_at_[o] > lately;
     if (reachable)
-        report("S12", name(Ordinal{o}) + " is removed, and served " +
+        report("S12", name(Ordinal{o}) + " is removed although it served " +
                           std::to_string((world_.kernel.now - steady_at_[o]).us / 1'000'000) +
                           " s ago");
 }

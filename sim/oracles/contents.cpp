@@ -97,7 +97,7 @@ void Contents::watch(std::uint8_t leader) {
         const Instant since = std::max(one.since, agent.runs_since());
         const Span bound = world_.config.policy.hash_check_period * 2 + unknowable;
         if (since + bound > now || one.noticed_at + unknowable > now) continue;
-        findings_.report("S14", name(o) + " holds other content than " + name(leader) +
+        findings_.report("S14", name(o) + " differs in content from " + name(leader) +
                                     ", and no agent has noticed for " +
                                     std::to_string((now - since).us / 1'000'000) + " s");
         one.since = now;  // reported once
@@ -145,7 +145,7 @@ void Contents::check_ready(std::uint8_t o) {
     if (!agent.says_ready()) return;
     ++findings_.counts.ready;
     if (std::max(served, agent.runs_since()) + budget >= world_.kernel.now) return;
-    findings_.report("S15", name(o) + " says that it is ready, and served " +
+    findings_.report("S15", name(o) + " is reported ready although it last served " +
                                 std::to_string((world_.kernel.now - served).us / 1'000) +
                                 " ms ago");
 }
@@ -207,7 +207,7 @@ void Contents::check_suspect(std::uint8_t finder, std::uint8_t o) {
     }
     if (suspect->ready_since == Instant{}) suspect->ready_since = world_.kernel.now;
     if (suspect->ready_since + world_.config.policy.probe_period > world_.kernel.now) return;
-    findings_.report("S14", name(o) + " says that it is ready, and " +
+    findings_.report("S14", name(o) + " is reported ready although " +
                                 (own ? "its agent" : "the agent of " + name(finder)) +
                                 " found that its content differs");
     suspect.reset();  // reported once

@@ -65,7 +65,7 @@ void Detection::look_at_alarm(std::uint8_t o) {
     if (of != 0) ++findings_.counts.accused;
     if (!overdue(alarms_[o], of, bound())) return;
     if (agent.state().alarm.phase != AlarmPhase::clear) return;
-    findings_.report("L4", name(o) + " takes no notice of a CORRUPT alarm");
+    findings_.report("L4", name(o) + " does not detect a CORRUPT alarm");
     alarms_[o] = Sight{};
 }
 
@@ -87,8 +87,8 @@ void Detection::look_at_volume(std::uint8_t o) {
     const bool looks_again = phase == ReplicaPhase::examining && sight.noticed_at != Instant{} &&
                              sight.noticed_at + unknowable > world_.kernel.now;
     if (!late || !trusts || looks_again) return;
-    findings_.report("L4", name(o) + " takes no notice that its volume is not what " +
-                               hex(world_.cluster.data(o)->id) + " ran on");
+    findings_.report("L4", name(o) + " does not detect that its volume has changed since member " +
+                               hex(world_.cluster.data(o)->id) + " ran on it");
     sight = Sight{};
 }
 
@@ -132,8 +132,8 @@ void Detection::look_at_learner() {
             return removes(state, silent) || state.alarm.phase != AlarmPhase::clear;
         });
     if (noticed) return;
-    findings_.report("L4", name(silent) + " learns nothing as " + hex(MemberId{of}) +
-                               ", and no agent takes notice");
+    findings_.report("L4", name(silent) + " is stuck as learner " + hex(MemberId{of}) +
+                               ", and no agent detects it");
     learner_ = Sight{};
 }
 

@@ -46,7 +46,7 @@ void Identities::starting(std::uint8_t o, const EtcdData& data) {
         if (other == o || theirs == nullptr || theirs->id != data.id) continue;
         if (theirs->cluster == data.cluster && world_.cluster.process(other).life != Life::down)
             findings_.report("S10",
-                             hex(data.id) + " runs at " + name(other) + " and at " + name(o));
+                             hex(data.id) + " runs on both " + name(other) + " and " + name(o));
     }
 }
 
@@ -59,7 +59,7 @@ void Identities::recorded(const ClusterRecord& record) {
             const bool same_nonce =
                 one->second.nonce == other->second.nonce && one->second.nonce.value != 0;
             if (same_id || same_nonce)
-                findings_.report("S10", "the record gives one " +
+                findings_.report("S10", "the record assigns the same " +
                                             std::string(same_id ? "member id" : "nonce") +
                                             " to replicas " + std::to_string(other->first.value) +
                                             " and " + std::to_string(one->first.value));

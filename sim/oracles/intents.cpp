@@ -91,8 +91,8 @@ void Intents::observed(std::uint8_t agent, const CommandEnded& ended) {
     const auto found = desk.open.find(ended.id);
     if (desk.life != world_.agents[agent]->life() || found == desk.open.end()) return;
     if (found->second.ended)
-        findings_.report("L11",
-                         name(agent) + " learns twice how its " + found->second.name + " ended");
+        findings_.report(
+            "L11", name(agent) + " receives the result of its " + found->second.name + " twice");
     found->second.ended = true;
     found->second.ended_at = world_.kernel.now;
     ++findings_.counts.ended;
@@ -128,7 +128,7 @@ void Intents::look_at(std::uint8_t agent, Desk& desk) {
         if (!open.ended && open.due + limits::outcome_grace + retry >= now) return false;
         if (open.ended && open.ended_at + unknowable >= now) return false;
         if (!open.ended)
-            findings_.report("L11", name(agent) + " never learns how its " + open.name + " ended");
+            findings_.report("L11", name(agent) + " never receives the result of its " + open.name);
         else if (state.in_flight.contains(id))
             findings_.report("L11",
                              name(agent) + " still waits for a " + open.name + " that has ended");
@@ -162,7 +162,7 @@ void Intents::look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter) 
     ++findings_.counts.unfinished;
     if (one.moved_at + patience() > world_.kernel.now) return;
     findings_.report("L11", name(agent) + " is in the middle of " + text_of(number) +
-                                ", and has done nothing for it for " +
+                                " and has made no progress for " +
                                 std::to_string(patience().us / 1'000'000) + " s");
     one.moved_at = world_.kernel.now;  // reported once
 }

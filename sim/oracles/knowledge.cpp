@@ -19,7 +19,9 @@ struct Impossible {
         const std::string why = unheard(seen.ordinal);
         if (!why.empty()) return why;
         const auto o = static_cast<std::uint8_t>(seen.ordinal.value);
-        return seen.status.serves && !world.cluster.serves(o) ? "a read that cannot succeed" : "";
+        return seen.status.serves && !world.cluster.serves(o)
+                   ? "a successful read from a member that does not serve"
+                   : "";
     }
     std::string operator()(const MembersSeen&) const { return unheard(Ordinal{agent}); }
     std::string operator()(const DesiredSeen&) const { return without_store(); }
@@ -27,13 +29,14 @@ struct Impossible {
     std::string operator()(const PeerReported& seen) const {
         ++counted;
         const auto from = static_cast<std::uint8_t>(seen.from.value);
-        return world.network.linked(agent, from) ? "" : "a report that was cut off";
+        return world.network.linked(agent, from) ? "" : "a report from a peer that it cannot reach";
     }
     std::string operator()(const CommandEnded& ended) const {
         if (std::holds_alternative<AuthorityGranted>(ended.result)) return without_store();
         if (const auto* compared = std::get_if<ContentCompared>(&ended.result))
             for (const auto& [ordinal, hash] : compared->hashes)
-                if (hash.answered && !reaches_process(ordinal)) return "a hash that was cut off";
+                if (hash.answered && !reaches_process(ordinal))
+                    return "a hash from a member that it cannot reach";
         return {};
     }
     std::string operator()(const AgentStarted&) const { return {}; }
@@ -58,7 +61,7 @@ struct Impossible {
     }
     std::string without_store() const {
         ++counted;
-        return world.api_admits(agent) ? "" : "a store that it does not reach";
+        return world.api_admits(agent) ? "" : "an answer from the API, which it cannot reach";
     }
 };
 

@@ -108,13 +108,13 @@ void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
         world_.coverage.is_true(Sometimes::a_leader_is_removed);
     ++findings_.counts.voters_out;
     if (live < quorum(voters))
-        report("S1", "removal of " + hex(target) + " leaves " + std::to_string(live) + " live of " +
-                         std::to_string(voters) + " voters");
+        report("S1", "removal of " + hex(target) + " leaves " + std::to_string(live) + " of " +
+                         std::to_string(voters) + " voters alive");
     // No agent can know yet what a person did a moment ago.
     const bool surprised =
         world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > world_.kernel.now;
     if (learner_in_hand && !surprised)
-        report("S2", "a voter is removed while a learner is in hand");
+        report("S2", "a voter is removed while the cluster has a learner");
 }
 
 // S13, for members: a removed one that does not know of its removal takes no space of the cluster.
@@ -147,7 +147,7 @@ void Oracles::promotion_asked(std::uint8_t leader, MemberId target) {
             entry != nullptr && entry->member_id == target && entry->high_water == LogPosition{};
         if (untold && !(record_was_changed_ && some_agent_knows_that_it_ran(world_, view)))
             report("S9", "the learner " + hex(target) +
-                             " is promoted before the record knows that it ran");
+                             " is promoted before the record shows that it ran");
         const Process& leads = world_.cluster.process(leader);
         const auto match = std::find_if(leads.progress.begin(), leads.progress.end(),
                                         [&](const Progress& one) { return one.id == target; });
@@ -161,7 +161,7 @@ void Oracles::promotion_asked(std::uint8_t leader, MemberId target) {
                                 world_.changed_at + unknowable > world_.kernel.now) ||
                                leads_since_[leader] + unknowable > world_.kernel.now;
         if (learner && leading && learner->hash != leading->hash && !surprised)
-            report("S9", "the learner " + hex(target) + " holds other content than its leader");
+            report("S9", "the learner " + hex(target) + " differs in content from its leader");
     }
 }
 
@@ -210,7 +210,7 @@ void Oracles::founding(std::uint8_t o, const EtcdData& data) {
     } else if (second) {
         report("S3", name(o) + " founds a second cluster");
     } else if (again && !no_agent_can_detect(o, data)) {
-        report("S3", name(o) + " founds again what it had founded before");
+        report("S3", name(o) + " founds the same cluster a second time");
     }
     if (!known) clusters_.push_back(data.cluster);
 }
@@ -260,7 +260,7 @@ void Oracles::check_content(std::uint8_t leader) {
         if (missing++ == 0) first = write;
     }
     if (missing == 0) return;
-    report("S4", name(leader) + " leads without " + std::to_string(missing) +
+    report("S4", name(leader) + " is the leader but lacks " + std::to_string(missing) +
                      " acknowledged writes, the first of them " + std::to_string(first));
     forgive_all();  // reported once
 }
@@ -284,14 +284,14 @@ void Oracles::decided(std::uint8_t agent, const State& after, const Decision& de
     if (!after.facts.unknown_event.empty() && !world_.faults.goes_on(Fault::future_event, agent))
         report("CORE", name(agent) + ": " + after.facts.unknown_event);
     for (Violation& one : violations(after, decision, findings_.counts.core))
-        report(one.id.c_str(), "by the core's own check, " + name(agent) + ": " + one.what);
+        report(one.id.c_str(), "the core's own check failed on " + name(agent) + ": " + one.what);
 }
 
 void Oracles::released(std::uint8_t agent, CommandId command, CommandId committed) {
     ++findings_.counts.released;
     if (command > committed)
         report("S16", name(agent) + " carries out command " + std::to_string(command.value) +
-                          " before its record is durable");
+                          " before its journal record is on disk");
 }
 
 void Oracles::note_service(std::uint8_t o) {
@@ -320,7 +320,7 @@ void Oracles::after_event() {
         note_voters(o);
     }
     if (able > 0) ++findings_.counts.able;
-    if (able > 1) report("S3", "several can commit at once: replicas" + committers);
+    if (able > 1) report("S3", "several leaders can commit at once: replicas" + committers);
 }
 
 void Oracles::observed(std::uint8_t agent, const Observation& observation) {
@@ -370,7 +370,7 @@ void Oracles::refold(Journal& journal, std::size_t kept) {
         const bool other = again.decision != record->decision;
         if (other && same)
             report("S17", "the journal of " + name(journal.owner) +
-                              " decides otherwise when replayed, at event " +
+                              " gives a different decision when replayed, at event " +
                               std::to_string(record->event.seq.value));
         same &= !other;
         journal.folded = std::move(again.next);

@@ -93,10 +93,11 @@ void Peace::watch_scaling() {
         ++findings_.counts.scalings;
         scaling_->changes = 0;
     } else if (scaling_->since + bound_of(scaling_->changes) < world_.kernel.now) {
-        findings_.report("L6",
-                         "to come to " + std::to_string(wanted) + " replicas by " +
-                             std::to_string(scaling_->changes) + " changes takes longer than " +
-                             std::to_string(bound_of(scaling_->changes).us / 1'000'000) + " s");
+        findings_.report("L6", "scaling to " + std::to_string(wanted) + " replicas (" +
+                                   std::to_string(scaling_->changes) +
+                                   " membership changes) takes longer than " +
+                                   std::to_string(bound_of(scaling_->changes).us / 1'000'000) +
+                                   " s");
         scaling_->changes = 0;  // reported once
     }
 }
@@ -131,9 +132,7 @@ void Peace::watch_outage() {
     if (outage_->members.empty()) outage_->members = now;
     ++findings_.counts.outages;
     if (now == outage_->members) return;
-    findings_.report("L8",
-                     "the host's API is away, nothing else is wrong, and a member is not "
-                     "what it was");
+    findings_.report("L8", "a member changed although the only fault is an API outage");
     outage_->quiet_since = Instant{};  // reported once
 }
 

@@ -12,7 +12,7 @@ namespace {
 
 std::string text(LogPosition position, std::uint64_t term) {
     return "term " + std::to_string(position.term.value) + " index " +
-           std::to_string(position.index.value) + " in term " + std::to_string(term);
+           std::to_string(position.index.value) + " (current term " + std::to_string(term) + ")";
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ void Oracles::starting(std::uint8_t o, const EtcdData& data) {
         report("S5", hex(data.id) + " starts at " + text(data.last(), data.term) +
                          " after it had reached " + text(ran.reached, ran.term));
     if (ran.ordinal != o)
-        report("S5", hex(data.id) + " of " + name(ran.ordinal) + " starts at " + name(o));
+        report("S5", hex(data.id) + " of " + name(ran.ordinal) + " starts on " + name(o));
 }
 
 // S18, for the release that is to run on this data. A joining member has none; the others count.
@@ -54,9 +54,10 @@ void Oracles::check_version(std::uint8_t o, const EtcdData& data) {
     const std::string subject = name(o) + " starts etcd " + to_text(binary);
     if (agreed != Version{}) {
         ++findings_.counts.versions;
-        if (minor_of(binary) < agreed) report("S18", subject + " on data of " + to_text(agreed));
+        if (minor_of(binary) < agreed)
+            report("S18", subject + " on data of version " + to_text(agreed));
         if (minor_of(binary) > minor_after(agreed))
-            report("S18", subject + " in a cluster at " + to_text(agreed));
+            report("S18", subject + " in a cluster at version " + to_text(agreed));
     }
     for (const std::uint8_t other : last_voters_) {
         const Process& process = world_.cluster.process(other);
@@ -88,7 +89,7 @@ void Oracles::check_floor(std::uint8_t o, const EtcdData& data) {
                    subject + " while " + name(voter) + " has run " + to_text(theirs->served));
     }
     if (binary.minor == 6 && !data.unpromoted.empty())
-        report("S18", subject + " on a database that lacks a promotion");
+        report("S18", subject + " on a database that still lists a promoted member as a learner");
 }
 
 // The agent of `peer` could have reported a higher position to the agent of `o` before the start:

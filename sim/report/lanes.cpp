@@ -177,11 +177,11 @@ Glimpse glimpse_of(const World& world, std::size_t replicas) {
 
 std::string legend() {
     return "API      revision of the record / replicas desired\n"
-           "pods     . none  s starting  A agent runs  z agent frozen  x agent ended  w waits to "
-           "start again  T terminating  h held back\n"
+           "pods     . none  s starting  A agent runs  z agent frozen  x agent exited  w waiting "
+           "to restart  T terminating  h held back\n"
            "members  L leader  F follower  C candidate  l learner  b booting  z frozen  x down, "
            "with its term; entries applied  . no data\n"
-           "disks    = as the record knows it  ? not (yet)  ~ its history is lost to a fault  "
+           "disks    = matches the record  ? does not (yet)  ~ its history is lost to a fault  "
            "! damaged, or values changed  . no data\n"
            "agents   phase of the replica  * holds authority  - does not run\n";
 }

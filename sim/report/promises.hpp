@@ -32,16 +32,16 @@ inline constexpr Promise promises[] = {
     {"S16",  "a command is carried out only after the journal has recorded it on disk", "changes that cannot be explained after a crash"},
     {"S17",  "a journal that is replayed gives the same decisions", "incidents that cannot be reproduced"},
     {"S18",  "etcd never runs on data of a newer release, and no minor release is skipped", "an upgrade after which members do not start"},
-    {"S21",  "an agent gives a limited number of commands and starts etcd a limited number of times a minute", "a repair that runs in circles and loads the cluster"},
-    {"S22",  "an agent gets only what it could know outside the simulator", "tests that pass because an agent knew too much"},
+    {"S21",  "an agent issues a limited number of commands and etcd starts per minute", "a repair that runs in circles and loads the cluster"},
+    {"S22",  "a simulated agent receives only information that a real agent could have", "tests that pass only because an agent had extra information"},
     {"L1",   "once the faults are over, the cluster becomes as desired and stays so", "a cluster that stays half repaired"},
     {"L3",   "the leader is removed only when no other member can lead", "elections that a repair could have avoided"},
     {"L4",   "an alarm, a changed volume or a stuck learner is noticed within two checks", "damage that spreads before anything is done"},
     {"L6",   "scaling takes a limited time for each member that comes or goes", "a StatefulSet that never reaches its replicas"},
     {"L7",   "a cluster that cannot recover by itself parks, with the reason and the next step", "an outage without a next step"},
-    {"L8",   "a healthy cluster stays as it is while the Kubernetes API is away", "an outage of the API that becomes an outage of etcd"},
+    {"L8",   "a healthy cluster stays as it is while the Kubernetes API is unavailable", "an outage of the API that becomes an outage of etcd"},
     {"L11",  "every command ends by its deadline, and interrupted work is continued", "a repair that hangs for ever"},
-    {"CORE", "the core has a rule for every situation, and its own checks hold", "an agent that stops because it met something unexpected"},
+    {"CORE", "the core has a rule for every situation, and its own checks hold", "an agent that stops in an unexpected situation"},
 };
 // clang-format on
 

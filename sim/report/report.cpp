@@ -126,7 +126,7 @@ std::string explained(const Tape& tape, std::size_t lines) {
     if (const std::string promise = promise_of(id); !promise.empty())
         text += id + ": " + promise + "\n";
     text += "\n" + snapshot + "\n";
-    if (lines > 0) text += "what led there:\n" + last_lines(trace, lines);
+    if (lines > 0) text += "what led to this:\n" + last_lines(trace, lines);
     return text;
 }
 
@@ -143,7 +143,7 @@ std::string first_difference(const Tape& a, const Tape& b) {
     const auto show = [&](const char* mark, const std::vector<std::string>& lines) {
         for (std::size_t i = at; i < std::min(at + 4, lines.size()); ++i)
             text += mark + lines[i] + "\n";
-        if (at >= lines.size()) text += std::string(mark) + "(it has ended)\n";
+        if (at >= lines.size()) text += std::string(mark) + "(this life has ended)\n";
     };
     show("A ", ours);
     show("B ", theirs);

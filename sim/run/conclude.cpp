@@ -149,7 +149,7 @@ std::string take_next_step(World& world) {
     if (waits_for(world, ParkedBy::content) && remove_a_voter_that_does_not_serve(world))
         return "removing a voter that does not serve";
     if (waits_for(world, ParkedBy::content) && remove_a_wrong_member(world))
-        return "removing a member with other content";
+        return "removing a member whose content differs";
     const bool misses_volumes =
         waits_for(world, ParkedBy::replica) || waits_for(world, ParkedBy::quorum);
     if (!misses_volumes) return {};
@@ -170,7 +170,8 @@ Conclusion conclude(World& world, Operator person) {
     world.end_faults();
     const Instant quiet = world.kernel.now;
     if (const auto left = world.faults.audit(); !left.empty())
-        return {Ending::simulator_fault, "outlived the end of faults: " + listed(left), Span{}};
+        return {Ending::simulator_fault,
+                "still active after all faults should have ended: " + listed(left), Span{}};
     if (world.store.desired.replicas == 0) world.scale(3);
     const Span bound = bound_of(world.config.policy);
     bool recoverable = world.oracles.recoverable();
@@ -220,13 +221,14 @@ std::string follow_next_steps(World& world) {
         if (settles(world, bound_of(world.config.policy))) return {};
         const auto& found = world.oracles.found();
         if (!found.empty()) return done + " broke " + found.front().id + ": " + found.front().what;
-        if (!world.parked()) return done + " left it so: " + world.why_not_steady();
+        if (!world.parked()) return done + " did not settle the cluster: " + world.why_not_steady();
     }
     const auto parked = world.parked();
     if (!parked || !world.oracles.recoverable() || world.oracles.founded_unaware() ||
         world.oracles.went_back_unaware())
         return {};
-    return (done.empty() ? "there is none" : done + " did not end the wait") + ": " + *parked;
+    return (done.empty() ? "none is available" : done + " left the cluster parked") + ": " +
+           *parked;
 }
 
 }  // namespace quorate::sim

@@ -109,7 +109,7 @@ std::size_t first_difference_of(const Chain& a, const Chain& b) {
 }
 
 std::string event_text(const Chain& chain, std::size_t at) {
-    if (at >= chain.links().size()) return "none: it has ended";
+    if (at >= chain.links().size()) return "no further event";
     const Happening& event = chain.links()[at].event;
     return std::string(name_of(event.kind)) + " of " + std::to_string(int{event.target}) + " at " +
            std::to_string(event.at.us) + " us";
@@ -132,11 +132,11 @@ std::string where_they_differ(const Tape& tape, const LifeOptions& options) {
     }
     const std::size_t at = first_difference_of(first, second);
     if (at == first.links().size() && at == second.links().size())
-        return "the same life again when it was lived twice more";
+        return "two runs differed, but two more runs did not reproduce the difference";
     std::string text = "event " + std::to_string(at + 1) + " is the first that differs\n";
-    text += "both, before:\n" + first.story_before(at);
+    text += "both runs, before that event:\n" + first.story_before(at);
     for (const auto& [name, chain] : {std::pair("first", &first), std::pair("second", &second)})
-        text += std::string("the ") + name + ", " + event_text(*chain, at) + ":\n" +
+        text += std::string("the ") + name + " run, " + event_text(*chain, at) + ":\n" +
                 chain->story_from(at);
     return text;
 }

@@ -76,7 +76,7 @@ class Runner {
             const auto when = parse_span(words[1]);
             if (!when) return "not a time: " + words[1];
             const Instant begin = words[0] == "at" ? begin_ : world_->kernel.now;
-            if (begin + *when < world_->kernel.now) return "that time is over";
+            if (begin + *when < world_->kernel.now) return "that time has already passed";
             world_->run_until(begin + *when);
             return command(Words(words.begin() + 2, words.end()));
         }
@@ -84,7 +84,7 @@ class Runner {
     }
 
     std::string finish() {
-        if (!world_) return "the world never began";
+        if (!world_) return "the scenario never starts a cluster";
         world_->oracles.finish();
         return broken();
     }
@@ -170,10 +170,11 @@ class Runner {
         const Version version = parse_version(words.back());
         if (version == Version{}) return "not a release: " + words.back();
         if (words[0] == "downgrade")
-            return world_->cluster.enable_downgrade(version) ? "" : "it cannot be enabled";
+            return world_->cluster.enable_downgrade(version) ? ""
+                                                             : "the downgrade cannot be enabled";
         const auto one = replica(words, 1);
         if (words.size() != 3 || (!one && words[1] != "all"))
-            return "upgrade wants a replica, or all";
+            return "upgrade needs a replica or \"all\"";
         for (std::uint8_t o = 0; o < World::size; ++o)
             if (!one || *one == o) world_->upgrade(o, version);
         return {};
@@ -181,9 +182,9 @@ class Runner {
 
     std::string runs_release(const Words& words) const {
         const auto one = replica(words, 2);
-        if (!one || words.size() != 4) return "release wants a replica and a release";
+        if (!one || words.size() != 4) return "release needs a replica and a release";
         const MemberStatus status = world_->cluster.status(*one);
-        if (!status.answers) return "it does not answer";
+        if (!status.answers) return "the member does not answer";
         return status.version == parse_version(words[3]) ? "" : to_text(status.version);
     }
 
@@ -196,20 +197,20 @@ class Runner {
 
     std::string disarmed() {
         for (std::uint8_t o = 0; o < Network::size; ++o) {
-            if (world_->cluster.status(o).alarm_corrupt) return "an alarm stands";
+            if (world_->cluster.status(o).alarm_corrupt) return "a CORRUPT alarm is active";
             const Agent& agent = *world_->agents[o];
             if (agent.alive() && agent.state().alarm.phase != AlarmPhase::clear)
-                return "replica " + std::to_string(int{o}) + " still doubts the content";
+                return "replica " + std::to_string(int{o}) + " is still handling a CORRUPT alarm";
         }
         return {};
     }
 
     std::string room() {
         for (std::uint8_t o = 0; o < Network::size; ++o) {
-            if (world_->cluster.status(o).alarm_nospace) return "an alarm stands";
+            if (world_->cluster.status(o).alarm_nospace) return "a NOSPACE alarm is active";
             const Agent& agent = *world_->agents[o];
             if (agent.alive() && agent.state().space.phase != SpacePhase::enough)
-                return "replica " + std::to_string(int{o}) + " still wants space";
+                return "replica " + std::to_string(int{o}) + " is still trying to free space";
         }
         return {};
     }
@@ -222,7 +223,7 @@ class Runner {
         const EntryKind kind = verb == "fill"    ? EntryKind::fill
                                : verb == "store" ? EntryKind::store
                                                  : EntryKind::erase;
-        if (!world_->cluster.resize(*leader, kind, mib, 0)) return "the leader takes nothing";
+        if (!world_->cluster.resize(*leader, kind, mib, 0)) return "the leader rejects the request";
         world_->run_for(milliseconds(200));
         if (kind == EntryKind::erase ||
             world_->cluster.data(*leader)->file_mib < world_->config.quota_mib)
@@ -245,22 +246,22 @@ class Runner {
         if (const auto one = replica(words, 1)) {
             if (const EtcdData* data = world_->cluster.data(*one)) id = data->id;
         } else if (words.size() != 2 || words[1] != "no-member") {
-            return "accuse and disarm want a replica, or no-member";
+            return "accuse and disarm need a replica or \"no-member\"";
         }
         const EntryKind kind = words[0] == "accuse" ? EntryKind::accuse : EntryKind::disarm;
-        return world_->cluster.alarm(*leader, kind, id, 0) ? "" : "the leader takes nothing";
+        return world_->cluster.alarm(*leader, kind, id, 0) ? "" : "the leader rejects the request";
     }
 
     std::string fault(const Words& words) {
         const auto episode = parse_episode(words);
-        if (!episode) return "unknown command, or not what it wants";
+        if (!episode) return "unknown command or invalid arguments";
         // The same fault again replaces the earlier one. With the number 0 it only ends that one.
         const FaultKind& kind = kind_of(episode->fault);
         if (kind.shape == Shape::number && kind.lasts_most != Span{}) {
             world_->faults.end(episode->fault, 0);
             if (episode->number == 0) return {};
         }
-        return world_->faults.begin(*episode) ? "" : "it does not apply";
+        return world_->faults.begin(*episode) ? "" : "the fault cannot take effect";
     }
 
     static Episode between(const std::vector<std::uint8_t>& left,
@@ -313,7 +314,7 @@ class Runner {
                 else if (const auto why = world_->parked(o))
                     said = *why;
         }
-        return said.empty() ? "no agent parked" : "parked, but: " + said;
+        return said.empty() ? "no agent parked" : "parked for another reason: " + said;
     }
 
     std::string expect(const Words& words) {
@@ -337,7 +338,7 @@ class Runner {
         if (what == "epoch" && n)
             return world_->store.record && world_->store.record->epoch.value == *n
                        ? ""
-                       : "another epoch";
+                       : "the record does not have this epoch";
         if (what == "release") return runs_release(words);
         if (what == "agreed") return agreed(value);
         if (what == "disarmed") return disarmed();
@@ -352,7 +353,7 @@ class Runner {
         for (std::uint8_t o = 0; o < World::size; ++o)
             if (world_->agents[o]->runs_backup() != (o == replica))
                 return "the agent of replica " + std::to_string(int{o}) +
-                       (o == replica ? " does not" : " does");
+                       (o == replica ? " does not run backups" : " runs backups");
         return {};
     }
 
@@ -361,8 +362,8 @@ class Runner {
         if (!o) return "ready needs a replica";
         const bool ready = world_->agents[*o]->says_ready();
         return ready == expected ? ""
-               : ready           ? "it says that it is ready"
-                                 : "it says that it is not";
+               : ready           ? "the replica is reported ready"
+                                 : "the replica is not reported ready";
     }
 
     std::string set_aside(const Words& words) const {
@@ -373,7 +374,7 @@ class Runner {
         std::string had;
         for (const std::string& reason : reasons)
             had += " " + reason;
-        return "set aside there:" + (had.empty() ? " nothing" : had);
+        return "this replica set aside:" + (had.empty() ? " nothing" : had);
     }
 
     std::string nothing_set_aside() const {
@@ -396,7 +397,7 @@ class Runner {
     std::string writes() {
         const std::uint64_t before = world_->oracles.writes_acknowledged();
         world_->run_for(seconds(10));
-        return world_->oracles.writes_acknowledged() > before ? "" : "none was acknowledged";
+        return world_->oracles.writes_acknowledged() > before ? "" : "no write was acknowledged";
     }
 
     Config config_;
@@ -438,7 +439,7 @@ ScriptOutcome run_lines(const std::string& text, Onlooker* onlooker) {
         const Words words = words_of(line);
         if (number == 1) {
             if (words.empty() || words[0] != "claim") {
-                outcome.failure = "line 1: the first line is the claim";
+                outcome.failure = "line 1: the first line must be the claim";
                 return outcome;
             }
             outcome.claim = line.substr(line.find("claim") + 6);

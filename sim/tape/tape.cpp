@@ -300,7 +300,7 @@ class Reader {
             const bool ordered = words.size() > 2 && words[2] == "ordered";
             tape_.policy = ordered ? PodManagement::ordered : PodManagement::parallel;
         } else
-            return "no line of a tape";
+            return "not a valid line in a tape";
         return {};
     }
     bool whole() const { return said_ && ended_; }
@@ -308,7 +308,7 @@ class Reader {
 
   private:
     std::string moment(const Words& words) {
-        if (words.size() < 3) return "at what time, and what?";
+        if (words.size() < 3) return "a time and an action are required";
         const bool by_command = words[1] == "command";
         const auto at = by_command ? std::optional<Span>(Span{}) : parse_span(words[1]);
         if (!at) return "not a time: " + words[1];
@@ -356,7 +356,7 @@ std::optional<Tape> parse_tape(const std::string& text, std::string& why) {
         return std::nullopt;
     }
     if (reader.whole()) return reader.tape();
-    why = "it says no \"tape\", or never concludes";
+    why = "the line \"tape\" or \"conclude\" is missing";
     return std::nullopt;
 }
 

@@ -444,27 +444,29 @@ std::string World::why_not_steady() const {
     if (!leader) return "no member leads";
     const Process& lead = cluster.process(*leader);
     if (lead.conf.size() != wanted)
-        return std::to_string(lead.conf.size()) + " members, " + std::to_string(wanted) + " wanted";
+        return std::to_string(lead.conf.size()) + " members, " + std::to_string(wanted) +
+               " desired";
     for (const View& view : lead.conf) {
         const std::string name = "replica " + std::to_string(int{view.ordinal});
         if (view.learner) return name + " is a learner";
-        if (view.ordinal >= wanted) return name + " is a member";
+        if (view.ordinal >= wanted) return name + " is still a member";
         if (!cluster.serves(view.ordinal)) return name + " does not serve";
-        if (content_differs(*leader, view.ordinal)) return name + " holds other content";
+        if (content_differs(*leader, view.ordinal))
+            return name + " differs in content from the leader";
         const Agent& agent = *agents[view.ordinal];
         if (agent.state().replica.phase != ReplicaPhase::serving)
-            return "agent " + name + " is in phase " +
+            return "the agent of " + name + " is in phase " +
                    std::to_string(static_cast<int>(agent.state().replica.phase));
-        if (!agent.says_ready()) return "agent " + name + " says that it is not ready";
+        if (!agent.says_ready()) return name + " is not reported ready";
         if (agent.state().authority.phase != AuthorityPhase::without)
-            return "agent " + name + " has authority";
+            return "the agent of " + name + " still holds authority";
         if (agent.state().cluster.phase != ClusterPhase::following)
-            return "agent " + name + " is in cluster phase " +
+            return "the agent of " + name + " is in cluster phase " +
                    std::to_string(static_cast<int>(agent.state().cluster.phase));
         const ReplicaEntry* entry =
             store.record ? store.record->replicas.find(Ordinal{view.ordinal}) : nullptr;
         if (entry == nullptr || entry->member_id != view.id)
-            return "the record does not know " + name;
+            return "the record lacks the current member of " + name;
     }
     const auto backups = std::count_if(agents.begin(), agents.end(),
                                        [](const auto& agent) { return agent->runs_backup(); });

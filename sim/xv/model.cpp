@@ -240,7 +240,8 @@ Yield outcomes_until(const Scenario& scenario, Version version, const Wanted& wa
         yield.found = wanted(played.trace);
         yield.traces.insert(std::move(played.trace));
     }
-    if (yield.traces.empty() && yield.fault.empty()) yield.fault = "each of its plays was void";
+    if (yield.traces.empty() && yield.fault.empty())
+        yield.fault = "elections invalidated every run of the scenario";
     return yield;
 }
 

@@ -77,7 +77,8 @@ class Parser {
         const std::vector<std::string> words = words_of(line);
         if (is_comment(words)) return {};
         const std::string rest = joined(words, 1, words.size());
-        if (scenario_.claim.empty() && words[0] != "claim") return "the first line is the claim";
+        if (scenario_.claim.empty() && words[0] != "claim")
+            return "the first line must be the claim";
         if (words[0] == "claim") {
             scenario_.claim = rest;
         } else if (words[0] == "source") {
@@ -85,7 +86,7 @@ class Parser {
         } else if (words[0] == "real-only") {
             std::string reason = rest;
             Releases on = take_releases(reason);
-            if (reason.empty()) return "real-only wants the reason";
+            if (reason.empty()) return "real-only needs a reason";
             scenario_.real_only.push_back({std::move(on), reason});
         } else if (is_golden(words)) {
             return golden(rest);
@@ -98,7 +99,7 @@ class Parser {
   private:
     std::string golden(std::string rest) {
         if (scenario_.steps.empty() || !scenario_.steps.back().observes())
-            return "the line before has no outcome to compare";
+            return "the previous line has no outcome to compare";
         Releases on = take_releases(rest);
         if (rest.empty()) return "an outcome is missing";
         scenario_.steps.back().expected.push_back({std::move(on), rest});
@@ -195,7 +196,7 @@ Scenario parse(std::string name, const std::string& text) {
         scenario.fault = "line " + std::to_string(number) + ": " + line + ": " + fault;
         return scenario;
     }
-    if (scenario.steps.empty()) scenario.fault = "there is no step in it";
+    if (scenario.steps.empty()) scenario.fault = "the scenario has no steps";
     return scenario;
 }
 

@@ -106,7 +106,7 @@ class Stage {
     // The member that a word names. If it names none, the scenario cannot be played.
     std::uint8_t member(const Words& words, std::size_t at) {
         const auto o = at < words.size() ? ordinal_of(words[at]) : std::nullopt;
-        if (!o) fail("word " + std::to_string(at + 1) + " wants to be a member, a to i");
+        if (!o) fail("word " + std::to_string(at + 1) + " must be a member, a to i");
         return o.value_or(0);
     }
     Ordinals members(const Words& words, std::size_t from) {
@@ -118,7 +118,7 @@ class Stage {
     }
     std::uint64_t number(const Words& words, std::size_t at) {
         const auto n = at < words.size() ? number_in(words[at]) : std::nullopt;
-        if (!n) fail("word " + std::to_string(at + 1) + " wants to be a number");
+        if (!n) fail("word " + std::to_string(at + 1) + " must be a number");
         return n.value_or(0);
     }
     MemberId id_of(const Words& words, std::size_t at) {
@@ -161,7 +161,7 @@ class Stage {
         if (verb == "partition") return partition(words);
         if (verb == "hold") {
             const auto span = words.size() == 2 ? span_in(words[1]) : std::nullopt;
-            return span ? side_.pass(*span) : fail("hold wants a time");
+            return span ? side_.pass(*span) : fail("hold needs a duration");
         }
         if (verb == "damage") return damage(words);
         if (verb == "copy") {
@@ -193,7 +193,7 @@ class Stage {
         const std::uint8_t o = member(words, 1);
         for (const DamageName& row : damage_names)
             if (words.size() == 3 && words[2] == row.name) return side_.damage(o, row.kind);
-        fail("no such damage");
+        fail("unknown kind of damage");
     }
 
     void set(const Words& words) {
@@ -274,7 +274,7 @@ class Stage {
             }
             return false;
         });
-        if (!leads) fail(letter(wanted) + " does not come to lead");
+        if (!leads) fail(letter(wanted) + " does not become the leader");
     }
 
     void note_term(std::uint8_t via) {
@@ -301,7 +301,7 @@ class Stage {
         change_leader_until(via, term_);
         if (!fault_.empty() || side_.status(via).term <= term_) return;
         void_ = true;
-        fail(letter(via) + " is in a later term than was noted");
+        fail(letter(via) + " is already past the noted term");
     }
 
     void pass_term(std::uint8_t via) { change_leader_until(via, Term{term_.value + 1}); }

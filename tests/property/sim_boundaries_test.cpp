@@ -269,10 +269,12 @@ TEST(Enumeration, AFaultThatNeverAppliesIsNamed) {
     report.cells[0].fault = "agent-dies";
     report.cells[1].fault = "answer-lost";
     report.cells[1].took = 3;
-    EXPECT_EQ(std::vector<std::string>{"agent-dies in growing never applies"}, unmet(report, {}));
-    EXPECT_EQ(std::vector<std::string>{"answer-lost in growing applies, and is waived"},
-              unmet(report,
-                    boundary_waivers("# why\ngrowing\tagent-dies\tx\ngrowing\tanswer-lost\ty\n")));
+    EXPECT_EQ(std::vector<std::string>{"agent-dies in growing never takes effect"},
+              unmet(report, {}));
+    EXPECT_EQ(
+        std::vector<std::string>{"answer-lost in growing takes effect, so its waiver is obsolete"},
+        unmet(report,
+              boundary_waivers("# why\ngrowing\tagent-dies\tx\ngrowing\tanswer-lost\ty\n")));
 }
 
 }  // namespace

@@ -99,9 +99,10 @@ TEST(Twice, TheFirstEventThatDiffersIsNamedWithBothContexts) {
     ASSERT_EQ(verdict.ending, Ending::nondeterministic);
     const std::string& what = verdict.what;
     EXPECT_TRUE(what.starts_with("event ")) << what;
-    const std::size_t both = what.find(" is the first that differs\nboth, before:\n");
-    const std::size_t first = what.find("\nthe first, agent_run of ");
-    const std::size_t second = what.find("\nthe second, agent_run of ");
+    const std::size_t both =
+        what.find(" is the first that differs\nboth runs, before that event:\n");
+    const std::size_t first = what.find("\nthe first run, agent_run of ");
+    const std::size_t second = what.find("\nthe second run, agent_run of ");
     ASSERT_TRUE(both < first && first < second && second != std::string::npos) << what;
     const std::uint64_t at = std::stoull(what.substr(what.find(" at ", first) + 4));
     EXPECT_GT(at, 0U) << what;
@@ -114,7 +115,8 @@ TEST(Twice, WhatIsNotSeenAgainIsReportedAsSuch) {
     lives_begun = 0;
     const RunVerdict verdict = run_twice(short_life(7), &remembers_other_lives<2>);
     ASSERT_EQ(verdict.ending, Ending::nondeterministic);
-    EXPECT_EQ(verdict.what, "the same life again when it was lived twice more");
+    EXPECT_EQ(verdict.what,
+              "two runs differed, but two more runs did not reproduce the difference");
 }
 
 TEST(Twice, TwoSeedsInAHundredAre) {

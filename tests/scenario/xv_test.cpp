@@ -72,10 +72,10 @@ TEST(XvGrammar, AnAnswerThatDidNotComeInTimeSaysNothingUnlessTheFileSaysSo) {
 }
 
 TEST(XvGrammar, WhatItDoesNotKnowIsRefused) {
-    EXPECT_EQ(parse("bad", "boot a\n").fault, "line 1: boot a: the first line is the claim");
+    EXPECT_EQ(parse("bad", "boot a\n").fault, "line 1: boot a: the first line must be the claim");
     EXPECT_EQ(parse("bad", "claim x\nexplode a\n").fault, "line 2: explode a: unknown step");
     EXPECT_EQ(parse("bad", "claim x\nboot a\n= ok\n").fault,
-              "line 3: = ok: the line before has no outcome to compare");
+              "line 3: = ok: the previous line has no outcome to compare");
     EXPECT_NE(play_model(parse("bad", "claim x\nput z 1\n"), {3, 6, 16}, 1).fault, "");
 }
 
