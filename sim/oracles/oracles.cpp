@@ -296,8 +296,9 @@ void Oracles::released(std::uint8_t agent, CommandId command, CommandId committe
 
 void Oracles::note_service(std::uint8_t o) {
     const Instant now = world_.kernel.now;
-    // While etcd asks for passwords, it does not serve agents, which have none.
-    if (!world_.cluster.serves(o) || world_.cluster.asks_for_passwords()) {
+    const bool is_hidden =
+        world_.cluster.asks_for_passwords() && world_.config.auth_hides_service();
+    if (!world_.cluster.serves(o) || is_hidden) {
         serves_since_[o] = Instant{};
         return;
     }

@@ -347,7 +347,8 @@ void Agent::probe() {
         const auto o = static_cast<std::uint8_t>(ordinal.value);
         MemberStatus status =
             world_.network.connects(self_, o) ? world_.cluster.status(o) : MemberStatus{};
-        if (status.serves && needs_password()) status.serves = false;
+        if (status.serves && needs_password())
+            status.serves = status.refuses_agents = !world_.config.auth_hides_service();
         if (status.serves) world_.cluster.read_through(o);
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
         all_serve &= status.serves;

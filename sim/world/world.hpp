@@ -46,6 +46,11 @@ struct Config {
     Step (*step)(State, const Event&) = &quorate::step;
     bool forgets_to_commit = false;
     bool leaps = true;
+
+    // A read that etcd's authentication denies has passed a quorum, so the member counts as serving
+    // [etcd::Client::status]. Without TLS, etcd 3.6 denies the agent even its status, and then no
+    // member seems to serve. Half of the lives have each.
+    bool auth_hides_service() const { return seed % 2 == 0; }
 };
 
 // A policy with short times: what takes minutes in production takes seconds.
