@@ -93,6 +93,12 @@ TEST_F(Summary, QuorumIsLostWhenAMajorityIsKnownNotToServe) {
     EXPECT_SAYS("replica 1 was not running etcd.");
 }
 
+TEST_F(Summary, AKillForLackOfMemoryIsNamed) {
+    begin(3);
+    see(1, 10, EtcdExited{{ExitClass::killed, 0, 9, "the kernel killed etcd for lack of memory"}});
+    EXPECT_SAYS("etcd on replica 1 was killed by the kernel for lack of memory at 00:00:10");
+}
+
 TEST_F(Summary, AScaleDownIsNoFaultEvenIfTheRemovedMemberPanics) {
     begin(3);
     members.members.pop_back();
