@@ -136,6 +136,8 @@ TEST_F(MigrationDone, DoesNotSwitchAgainAfterItsSourceWasReopened) {
     ASSERT_EQ(apply_again(), 0);
     ASSERT_EQ(run({quorate_binary(), "migrate", "abort", database->address()}).status, 0);
     EXPECT_EQ(apply_again(), 5);
+    const std::string status = cluster->command({"migrate", "status"}).out;
+    EXPECT_NE(status.find("accepts writes again"), std::string::npos) << status;
 }
 
 struct MigrationConnection : MigrationFault {};

@@ -58,15 +58,20 @@ Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span
     return ended;
 }
 
+// After the switch, by `abort SOURCE` or by hand. False also when the source is gone.
+bool source_is_reopened(const local::Layout& layout, const MigrationState& state) {
+    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    const auto source = open_source(state.source, scratch.path());
+    return source && !(*source)->is_closed().value_or(true);
+}
+
 // Only the control plane is left to start, unless the source has been put back into use.
 Exit apply_when_done(const local::Layout& layout, const MigrationState& state,
                      const std::string& then) {
     erase_unused_revision_key(layout);
     if (then.empty()) return fail(Exit::refused, "this migration is already complete");
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
-    const auto source = open_source(state.source, scratch.path());  // it may be gone by now
-    if (source && !(*source)->is_closed().value_or(true))
-        return fail(Exit::refused, (*source)->name() +
+    if (source_is_reopened(layout, state))
+        return fail(Exit::refused, state.source.place +
                                        ": accepts writes again, so this cluster may be out of "
                                        "date; migrate into an empty cluster");
     return run_then(then);
@@ -135,7 +140,10 @@ Exit status(const MigrateArguments& arguments) {
     std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
     if (now.revision != Revision{}) std::cout << ", at revision " << now.revision.value;
     if (now.phase == MigrationPhase::done)
-        std::cout << "; an API server that still uses this store cannot write";
+        std::cout
+            << (source_is_reopened(layout, now)
+                    ? "; the old store accepts writes again, so this cluster may be out of date"
+                    : "; an API server that still uses this store cannot write");
     std::cout << "\n" << render(find_interrupted(layout)) << std::flush;
     return Exit::ok;
 }
