@@ -248,7 +248,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
         EXPECT_EQ(after["spec"], spec);
         EXPECT_EQ(after["metadata"]["labels"], before["metadata"]["labels"]);
         EXPECT_EQ(after["metadata"]["annotations"], before["metadata"]["annotations"]);
-        EXPECT_TRUE(
+        EXPECT_FALSE(
             fs::exists(directory / ("q-statefulset-" +
                                     before["metadata"]["uid"].get<std::string>() + ".json")));
         cluster().await_steady(3);

@@ -152,6 +152,8 @@ Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement,
                                       " was deleted but could not be recreated: " + refusal +
                                       "; its pods keep running; to recreate it, run: " + put_back);
     std::cout << "created the new StatefulSet" << std::endl;
+    std::error_code ignored;  // the file is harmless
+    std::filesystem::remove(replacement.file, ignored);
     return verify(cluster, kept_in(objects_of(cluster.pods())), until);
 }
 
