@@ -1,5 +1,6 @@
 #include "adapters/host/explained_of.hpp"
 
+#include "adapters/host/notices_of.hpp"
 #include "core/explain.hpp"
 
 namespace quorate::host {
@@ -14,6 +15,8 @@ api::Explained explained_of(const Event& event, const Decision& decision) {
     text.reason = explain(decision);
     for (const Command& command : decision.commands)
         text.commands.push_back("#" + std::to_string(command.id.value) + " " + explain(command));
+    text.is_main = std::holds_alternative<EtcdExited>(event.observation) ||
+                   !notices_of(decision, Ordinal{}).empty();
     return text;
 }
 

@@ -66,6 +66,9 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
         return now != 0 && now != before;
     });
     cluster().await_steady(3);
+    const std::string explained = cluster().command({"explain"}).out;
+    EXPECT_NE(explained.find("signal 9"), std::string::npos) << explained;
+    EXPECT_EQ(explained.find("(V03 "), std::string::npos) << "a small step:\n" << explained;
     const fs::path page = cluster().layout().root() / "incident.html";
     const auto expect_report = [&](const char* ending) {
         const Ran ran = cluster().command({"report", "--since", "1h", "-o", page});

@@ -17,7 +17,11 @@ using Json = nlohmann::json;
 struct ExplainArguments : TargetArguments {
     std::string journal;
     std::optional<std::uint64_t> event;
-    std::uint32_t last = 20;
+    std::optional<std::uint32_t> last;
+
+    // The many small steps of a repair would push its cause out of sight.
+    Decisions which() const { return last ? Decisions::all : Decisions::main; }
+    std::uint32_t count() const { return last.value_or(20); }
 };
 
 // Reads the journal files directly. This does not disturb the agent, reaches back further than its
@@ -32,7 +36,7 @@ Result<std::string> decisions_as_json(const std::filesystem::path& path, Ordinal
         if (!one) return tl::unexpected(one.error());
         return json_line(Json::array({as_json(*one, owner)}));
     }
-    const auto decisions = last_decisions(**source, arguments.last);
+    const auto decisions = last_decisions(**source, arguments.count(), arguments.which());
     if (!decisions) return tl::unexpected(decisions.error());
     Json list = Json::array();
     for (const api::Explained& one : *decisions)
@@ -59,11 +63,13 @@ void print_decisions(const std::vector<Reply>& replies, const ExplainArguments& 
             if (decision.contains("at_us")) all.push_back(std::move(decision));
     std::stable_sort(all.begin(), all.end(),
                      [](const Json& a, const Json& b) { return a["at_us"] < b["at_us"]; });
-    if (all.size() > arguments.last)
-        all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(arguments.last));
+    if (all.size() > arguments.count())
+        all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(arguments.count()));
     if (printed(arguments, all)) return;
     for (const Json& one : all)
         std::cout << render_whole(explained_in(one), Ordinal{one.value("replica", 0U)});
+    if (!arguments.last && !arguments.event)
+        std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n";
     std::cout << std::flush;
 }
 
@@ -82,13 +88,13 @@ Exit explain(const ExplainArguments& arguments) {
         return fail(
             Exit::usage,
             "--event: every replica numbers its own events; select a replica with --replica");
-    const auto replies = target->ask(
-        {"quorate", "explain", "--output", "json", arguments.event ? "--event" : "--last",
-         std::to_string(arguments.event.value_or(arguments.last))},
-        [&](const local::Layout& layout, Ordinal replica) {
-            return decisions_as_json(is_pod(layout) ? pod_journal_dir : layout.journal(replica),
-                                     replica, arguments);
-        });
+    kubectl::Words in_pod{"quorate", "explain", "--output", "json"};
+    if (arguments.event) in_pod.insert(in_pod.end(), {"--event", std::to_string(*arguments.event)});
+    if (arguments.last) in_pod.insert(in_pod.end(), {"--last", std::to_string(*arguments.last)});
+    const auto replies = target->ask(in_pod, [&](const local::Layout& layout, Ordinal replica) {
+        return decisions_as_json(is_pod(layout) ? pod_journal_dir : layout.journal(replica),
+                                 replica, arguments);
+    });
     if (target->home() && replies.empty())
         return fail(Exit::journal, arguments.dir + ": no replica has a journal yet");
     if (target->home() && !any_answered(replies))
@@ -109,8 +115,8 @@ void add_explain(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<ExplainArguments>();
     const Verb verb =
         program.add_verb("explain", "shows what agents saw, decided and did, and why");
-    verb.add_option("--last", arguments->last, "number of decisions to show")
-        .show_default()
+    verb.add_option("--last", arguments->last,
+                    "show this many decisions of all kinds, instead of the last 20 main ones")
         .in_range(1, 100'000);
     verb.add_option("--event", arguments->event, "show only this event").excludes({"--last"});
     arguments->add_cluster(verb, reach);

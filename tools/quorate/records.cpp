@@ -58,11 +58,11 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
     return {};
 }
 
-Result<std::vector<api::Explained>> last_decisions(const journal::Source& source,
-                                                   std::size_t count) {
+Result<std::vector<api::Explained>> last_decisions(const journal::Source& source, std::size_t count,
+                                                   Decisions which) {
     std::deque<api::Explained> last;
     auto read = for_each_record(source, source.first(), [&](const api::Explained& record) {
-        if (record.reason.empty()) return;
+        if (record.reason.empty() || (which == Decisions::main && !record.is_main)) return;
         last.push_back(record);
         if (last.size() > count) last.pop_front();
     });

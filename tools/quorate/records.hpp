@@ -14,11 +14,13 @@
 
 namespace quorate::cli {
 
+enum class Decisions { all, main };  // api::Explained::is_main
+
 Result<std::unique_ptr<journal::Source>> open_source(const std::filesystem::path& path);
 
 // The last `count` records in which something was decided, oldest first.
-Result<std::vector<api::Explained>> last_decisions(const journal::Source& source,
-                                                   std::size_t count);
+Result<std::vector<api::Explained>> last_decisions(const journal::Source& source, std::size_t count,
+                                                   Decisions which);
 // One record; refused when the journal does not hold it.
 Result<api::Explained> decision_at(const journal::Source& source, EventSeq seq);
 
