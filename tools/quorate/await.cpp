@@ -4,8 +4,10 @@
 #include <chrono>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 
+#include "adapters/host/findings.hpp"
 #include "adapters/host/settings.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
@@ -15,6 +17,41 @@
 
 namespace quorate::cli {
 namespace {
+
+using Clock = std::chrono::steady_clock;
+
+void print_problems(const Target& target, nlohmann::json problems) {
+    if (const auto& cluster = target.cluster())
+        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
+    std::cerr << render_problems(problems, Colour::none);
+}
+
+// Prints what a long wait is for, whenever that changes.
+class Progress {
+  public:
+    void show(const Target& target, const nlohmann::json& status) {
+        if (Clock::now() < next_) return;
+        for (const nlohmann::json& problem : status["problems"]) {
+            const Finding one = host::finding_in(problem);
+            // Work needs no next step, and a member's silence is often just a restart.
+            const bool is_brief = one.topic <= Topic::member;
+            const std::string line =
+                "waiting: " + host::headline_of(one) + "; Quorate " + one.doing;
+            if (!shown_.insert(line).second) continue;
+            if (is_brief)
+                std::cerr << line << std::endl;
+            else
+                print_problems(target, nlohmann::json::array({problem}));
+            next_ = Clock::now() + quiet_for;
+        }
+    }
+
+  private:
+    static constexpr std::chrono::seconds quiet_for{3};
+
+    Clock::time_point next_ = Clock::now() + quiet_for;
+    std::set<std::string> shown_;
+};
 
 Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::json& status,
                   Span timeout) {
@@ -27,10 +64,7 @@ Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::
         if (member["ready"] == true) line += " " + plain_text(member["ordinal"]);
     if (line.size() == before) line += " none";
     const Exit exit = fail(status["parked"].is_null() ? Exit::timed_out : Exit::refused, line);
-    nlohmann::json problems = status["problems"];
-    if (const auto& cluster = target.cluster())
-        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
-    std::cerr << render_problems(problems, Colour::none);
+    print_problems(target, status["problems"]);
     return exit;
 }
 
@@ -52,7 +86,7 @@ Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout) {
 }
 
 Exit await(Target& target, const Awaited& awaited, Span timeout) {
-    using Clock = std::chrono::steady_clock;
+    Progress progress;
     const auto began = Clock::now();
     const auto deadline = began + std::chrono::microseconds(timeout.us);
     const auto& home = target.home();
@@ -63,6 +97,7 @@ Exit await(Target& target, const Awaited& awaited, Span timeout) {
             return fail(Exit::unreachable,
                         home->root().string() +
                             ": the cluster is no longer running; start it with quorate up");
+        if (status) progress.show(target, *status);
         // An API server that fails for a moment does not end the wait.
         if (Clock::now() >= deadline)
             return status ? did_not_come(target, awaited, *status, timeout)

@@ -48,6 +48,7 @@ Exit one(const Upgrade& upgrade, Ordinal ordinal) {
     };
     if (auto written = runs(upgrade.etcd.path); !written)
         return fail(Exit::failed, written.error());
+    std::cout << "restarting " << name << std::endl;
     const Outcome outcome = restart(upgrade.layout, ordinal, upgrade.timeout);
     if (outcome.came == Came::serves) {
         std::cout << name << " is serving with etcd " << to_text(upgrade.etcd.version) << std::endl;
