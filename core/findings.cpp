@@ -118,7 +118,7 @@ Finding weighed(Finding offer, const VoterVolumes& volumes) {
     std::erase_if(left, [&](Ordinal replica) { return replica.value < volumes.desired; });
     if (!left.empty()) {
         found.topic = Topic::quorum;
-        found.what += "; scaled down, but still needed for a quorum: " + named(left);
+        found.what += "; a quorum needs " + named(left) + ", but the cluster was scaled down";
         found.step = "scale up, and wait until the cluster is steady before scaling down again";
         found.command = {"quorate", "scale",
                          to_string(std::max_element(left.begin(), left.end())->value + 1)};
@@ -135,8 +135,8 @@ std::string catching_up(const Facts& facts) {
     LogIndex goal = applied;
     for (const auto& [ordinal, probe] : facts.probes)
         goal = std::max(goal, probe.status.index);
-    return "promotes the learner once it has caught up: at entry " + to_string(applied.value) +
-           " of " + to_string(goal.value);
+    return "promotes the learner once it has caught up (applied index " + to_string(applied.value) +
+           " of " + to_string(goal.value) + ")";
 }
 
 std::optional<Finding> of_own_etcd(const State& state) {
@@ -159,7 +159,7 @@ std::optional<Finding> of_own_etcd(const State& state) {
     }
     if (!facts.etcd_running)
         return work(self, quiet_since(facts, self), "etcd is not running",
-                    wants_etcd(state) ? "starts etcd" : "checks the volume first");
+                    wants_etcd(state) ? "starts etcd" : "checks the volume, then starts etcd");
     if (own.learner) return work(self, {}, "its member is a learner", catching_up(facts));
     if (own.serves)
         return work(self, {}, "its content may differ from that of the other members",
@@ -225,8 +225,9 @@ std::optional<Finding> of_own_replica(const State& state) {
         case ReplicaPhase::leaving:
             return busy("its agent was asked to stop", "keeps the replica's data");
         case ReplicaPhase::rebuilding:
-            return busy("the cluster is being rebuilt from this replica's volume",
-                        "step 2 of 3: makes this replica the only member; then the others join");
+            return busy(
+                "the cluster is being rebuilt from this replica's volume",
+                "step 2 of 3: makes this replica the only member; in step 3 the others join");
         case ReplicaPhase::parked:
             break;
     }
@@ -242,7 +243,7 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        member.since,
                        "member " + hex(id) + " belongs to no replica",
                        "removes the member if it is a learner or never starts",
-                       "remove the member unless you need it",
+                       "if you do not need the member, remove it",
                        {"etcdctl", "member", "remove", hex(id)}};
     if (replica == facts.settings.self) return std::nullopt;
     if (member.phase == MemberPhase::failed)
@@ -259,7 +260,7 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        replica,
                        member.since,
                        "its name does not resolve",
-                       "does not replace the member",
+                       "keeps the member until its name resolves",
                        "fix DNS"};
     return Finding{Topic::member,
                    replica,
@@ -284,9 +285,9 @@ std::optional<Finding> of_space(const State& state) {
             return full("frees space: compacts the history");
         case SpacePhase::defragmenting: {
             const std::size_t all = state.members.size();
-            return full("frees space: defragments member " +
+            return full("frees space: defragments the members (" +
                         to_string(std::min(space.defragmented.size() + 1, all)) + " of " +
-                        to_string(all));
+                        to_string(all) + ")");
         }
         case SpacePhase::disarming:
             return full("has freed space and is disarming the alarm");
@@ -315,7 +316,7 @@ std::optional<Finding> of_cluster(const State& state) {
                        verb_for("log", facts.settings.self)};
     const ChangeState& change = state.change;
     if (change.phase == ChangePhase::idle || change.ordinal == no_replica) return std::nullopt;
-    return work(change.ordinal, change.since, "its membership is changing",
+    return work(change.ordinal, change.since, "its member is being added or removed",
                 change.phase < ChangePhase::adding
                     ? "removes the replica's member"
                     : "adds the replica as a learner and promotes it");

@@ -261,7 +261,7 @@ Words unknown_event(const State& state) { return {.detail = state.facts.unknown_
 Words unreadable_record(const State& state) { return {.detail = state.facts.record_unreadable}; }
 Words fault_of_volume(const State& state) { return {.detail = state.facts.disk->fault}; }
 Words both_revisions(const State& state) {
-    return {.detail = "the record went from revision " +
+    return {.detail = "it went from revision " +
                       std::to_string(state.facts.record_before->revision.value) + " to " +
                       std::to_string(state.facts.record_there->value)};
 }

@@ -126,9 +126,9 @@ TEST(VolumeTable, ARecordThatWentBackDecidesNothing) {
     empty_the_volume(state);
     EXPECT_EQ("X07 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
-        "the cluster record was rolled back, and this agent cannot restore the newer version: from "
-        "revision "
-        "40 to 12",
+        "the cluster record was rolled back, and this agent cannot restore the newer version: it "
+        "went "
+        "from revision 40 to 12",
         turn_replica(state)->next.reason);
 }
 

@@ -121,12 +121,13 @@ TEST_F(Problems, LongWorkSaysHowFarItIs) {
     agents[1].space.phase = SpacePhase::wanting;
     EXPECT_THAT(
         printed(),
-        HasSubstr("etcd refuses writes\n  Quorate: frees space: defragments member 2 of 3\n"));
+        HasSubstr(
+            "etcd refuses writes\n  Quorate: frees space: defragments the members (2 of 3)\n"));
     MemberStatus learner = test::learner_status(2);
     learner.applied = LogIndex{7};
     learner.index = LogIndex{9000};
     test::probe(agents[2], 2, learner);
-    EXPECT_THAT(printed(), HasSubstr("at entry 7 of 9000"));
+    EXPECT_THAT(printed(), HasSubstr("applied index 7 of 9000"));
 }
 
 TEST_F(Problems, CommandsAreSpelledForKubectl) {
