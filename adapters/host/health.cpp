@@ -1,17 +1,13 @@
 #include "adapters/host/health.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/host/causes.hpp"
+#include "adapters/host/disk_probe.hpp"
 
 namespace quorate::host {
 namespace {
@@ -19,6 +15,8 @@ namespace {
 // A full check costs a TLS handshake and an fsync. The checks between them only look for the files.
 constexpr std::int64_t probes_per_full_check = 5;
 constexpr std::int64_t probes_after_crashes = 10;
+// etcd is back within seconds, long before a person looks.
+constexpr Span oom_is_shown_for = hours(1);
 constexpr Span connection_deadline = seconds(3);
 // One or two may fail on a busy machine, or while certificates are replaced.
 constexpr int failed_connections_max = 3;
@@ -31,15 +29,6 @@ std::filesystem::path missing_in(const std::filesystem::path& member) {
     const auto is_log = [](const std::string& name) { return name.ends_with(".wal"); };
     if (logs && std::none_of(logs->begin(), logs->end(), is_log)) return member / "wal" / "*.wal";
     return {};
-}
-
-// Writes the folder's timestamp, which needs no space and leaves no file among etcd's. Returns the
-// errno if the storage is at fault, else 0.
-int try_to_write(const std::filesystem::path& folder) {
-    const FileDescriptor open(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (open.get() >= 0 && ::futimens(open.get(), nullptr) == 0 && ::fsync(open.get()) == 0)
-        return 0;
-    return errno == EIO || errno == EROFS || errno == ESTALE || errno == ENOTCONN ? errno : 0;
 }
 
 // A problem that lasts keeps the time when it began.
@@ -82,6 +71,9 @@ Health::Health(Loop& loop, const AgentConfig& config, Members& members, const Pr
 
 void Health::tick(const State& state, pid_t etcd) {
     run_.pid = etcd;
+    if (last_oom_ && (clock::since_boot() >= last_oom_->at + oom_is_shown_for ||
+                      allowed_memory() != last_oom_->allowed))
+        last_oom_.reset();
     if (checking_for_) {
         checking_for_ = *checking_for_ + seconds(1);
         if (*checking_for_ >= hangs_after)
@@ -91,6 +83,11 @@ void Health::tick(const State& state, pid_t etcd) {
     } else {
         run_ = {};
     }
+}
+
+Bytes Health::allowed_memory() const {
+    const auto limit = memory_.limit();
+    return limit ? limit->allowed : Bytes{};
 }
 
 void Health::check(bool has_served) {
@@ -162,6 +159,7 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     const bool kernel_killed = oom_kills_ > std::exchange(oom_kills_before_, oom_kills_);
     const bool killed = exit.exit_class == ExitClass::killed;
     if (state.process.phase == ProcessPhase::draining) return;
+    last_oom_.reset();
     if (exit.exit_class == ExitClass::stopped || follows_a_removal(exit)) return last_exit_.reset();
     const bool fails_again = last_exit_ && state.process.failures > 0;
     const Instant since = fails_again ? last_exit_->since : clock::wall();
@@ -169,6 +167,7 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
         last_exit_ = causes::out_of_memory(config_, memory_.limit(),
                                            state.facts.desired.value_or(Desired{}).policy);
         exit.last_line = last_exit_->what;
+        last_oom_ = {clock::since_boot(), allowed_memory()};
     } else {
         last_exit_ = causes::etcd_exited(config_, exit);
     }
@@ -195,6 +194,8 @@ std::vector<Problem> Health::problems(const State& state) const {
         loop.unready = "CrashLoop";
     } else if (state.process.failures > 0) {
         all.push_back(*last_exit_);
+    } else if (last_oom_) {
+        all.emplace_back(*last_exit_).doing = "the agent has restarted etcd, but this may recur";
     }
     return all;
 }

@@ -46,6 +46,12 @@ class Health {
         std::optional<Problem> authentication;
     };
 
+    struct OutOfMemory {
+        Instant at;     // since boot
+        Bytes allowed;  // the limit at that time
+    };
+
+    Bytes allowed_memory() const;  // 0: no limit
     void check(bool has_served);
     void checked(const Findings& found);
 
@@ -59,6 +65,7 @@ class Health {
     CrashLoop crashes_;
     Instant first_crash_;  // wall time
     std::optional<Problem> last_exit_;
+    std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     Run run_;
     // How long the present check has taken. Counted in ticks, so that a machine that was suspended
     // does not blame its disk.

@@ -7,13 +7,17 @@
 #include "adapters/api/server.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/host/causes.hpp"
+#include "adapters/host/disk_probe.hpp"
 #include "adapters/host/explained_of.hpp"
 #include "adapters/host/health.hpp"
 #include "adapters/host/private_etcd.hpp"
+#include "adapters/host/quota.hpp"
 #include "adapters/host/settings.hpp"
 #include "adapters/host/status.hpp"
 #include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
+#include "core/facts/evidence.hpp"
+#include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
 
 namespace quorate::host {
@@ -29,6 +33,11 @@ std::string blocked_by(const AgentConfig& config) {
     return tool.error().where + ": " + tool.error().what;
 }
 
+bool has_desired_size(const Facts& facts) {
+    return facts.desired && facts.own_list &&
+           voters_of(*facts.own_list).size() == facts.desired->replicas;
+}
+
 }  // namespace
 
 struct Service::Shared {
@@ -39,16 +48,24 @@ struct Service::Shared {
     std::deque<api::Explained> recent;
     AgentConfig config;
     std::function<void(std::string)> approve;
+    std::optional<std::uint32_t> size_reached;  // StatusExtras::size_reached
+    DiskProbe disk;
     std::unique_ptr<api::Server> server;
 
     std::string status() {
+        const auto stalled = disk.stalled_for(config.places.volume / "etcd" / "member" / "wal");
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
+        now.size_reached = size_reached;
+        now.quota = quota_in_force(config.extra_arguments);
+        if (stalled && first_unready(now.problems) == nullptr)
+            now.problems.emplace_back(causes::disk_hangs(config)).since = clock::wall() - *stalled;
         for (auto it = recent.rbegin(); it != recent.rend() && !now.last_decision; ++it)
             if (!it->reason.empty()) now.last_decision = *it;
         if (const Span age = clock::since_boot() - published_at; age >= hangs_after) {
             now.problems = {causes::agent_is_stuck(config)};
             now.problems.front().since = clock::wall() - age;
+            now.is_stuck = true;
             // Its probes are as old as its last step.
             for (auto& [ordinal, answer] : now.latest)
                 answer = {};
@@ -179,6 +196,7 @@ void Service::decided(const Record& record) {
 void Service::publish(const State& state, StatusExtras extras) {
     const std::lock_guard guard(shared_->mutex);
     shared_->state = state;
+    if (has_desired_size(state.facts)) shared_->size_reached = state.facts.desired->replicas;
     shared_->extras = std::move(extras);
     shared_->published_at = clock::since_boot();
 }

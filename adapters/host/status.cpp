@@ -93,7 +93,9 @@ Json member_json(const State& state, const StatusExtras& extras, Ordinal ordinal
     const MemberStatus answer = answer_of(state, extras, ordinal);
     const ListedMember* entry = listed(facts, ordinal);
     const MemberId id = entry != nullptr ? entry->id : id_of(facts, answer, ordinal);
-    const bool member = entry != nullptr || answer.answers;
+    // An etcd whose disk hangs goes on to answer after its member was removed.
+    const bool is_removed = list_of(facts) != nullptr && !answer.learner && !answer.serves;
+    const bool member = entry != nullptr || (answer.answers && !is_removed);
     const bool learner = answer.answers ? answer.learner : entry != nullptr && entry->learner;
     return {{"ordinal", ordinal.value},
             {"name", address.name},
@@ -187,7 +189,8 @@ Json self_json(const State& state, const StatusExtras& extras) {
     const MemberStatus newest = answer_of(state, extras, self);
     Json json = member_json(state, extras, self);
     json["ready"] = is_ready(state, newest) && first_unready(extras.problems) == nullptr;
-    json["phase"] = phase_word(Machine::replica, state.replica.phase);
+    json["phase"] = extras.is_stuck ? "stuck" : phase_word(Machine::replica, state.replica.phase);
+    json["quota_bytes"] = extras.quota.value == UINT64_MAX ? 0 : extras.quota.value;
     json["awaits_peers"] = awaits_peers(state, newest);
     json["agent_pid"] = ::getpid();
     json["evidence"] = evidence_json(state);
@@ -207,13 +210,17 @@ Json self_json(const State& state, const StatusExtras& extras) {
     return json;
 }
 
-std::string cluster_phase(const State& state) {
+std::string cluster_phase(const State& state, const StatusExtras& extras) {
     const Facts& facts = state.facts;
     if (parked(state)) return "parked";
     if (facts.desired && facts.desired->replicas == 0) return "paused";
     if (!facts.record || facts.record->stage != RecordStage::formed) return "forming";
     if (facts.record->rebuild) return "rebuilding";
     if (state.space.phase != SpacePhase::enough) return "repairing";
+    // To the core, adding a member is growth even when it replaces a lost one.
+    if (state.cluster.phase == ClusterPhase::growing && facts.desired &&
+        extras.size_reached == facts.desired->replicas)
+        return "repairing";
     return phase_word(Machine::cluster, state.cluster.phase);
 }
 
@@ -246,7 +253,7 @@ Json view_json(const State& state, const StatusExtras& extras) {
                  {"record_revision", facts.record ? facts.record->revision.value : 0},
                  {"desired", facts.desired ? Json(facts.desired->replicas) : Json()},
                  {"authority", extras.authority ? Json(extras.authority->value) : Json()},
-                 {"cluster_phase", cluster_phase(state)},
+                 {"cluster_phase", cluster_phase(state, extras)},
                  {"quorum_lost", state.cluster.phase == ClusterPhase::quorum_lost ||
                                      state.cluster.phase == ClusterPhase::parked},
                  {"repair", phase_word(Machine::membership_change, state.change.phase)},

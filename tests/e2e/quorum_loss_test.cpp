@@ -135,6 +135,20 @@ TEST_F(LongQuorumLoss, NoRebuildIsOfferedWhileMembersOnlyHang) {
     EXPECT_EQ(cluster().record().epoch, Epoch{1});
 }
 
+TEST_F(LongQuorumLoss, ThePlanNamesVolumesThatAreDamaged) {
+    form();
+    stop_writing_and_settle(3);
+    cluster().while_dead({1, 2}, [&] {
+        for (const int ordinal : {1, 2})
+            fs::resize_file(cluster().volume(ordinal) / "etcd/member/snap/db", 100);
+    });
+    cluster().await("both volumes in the plan", [&] { return plan()["unusable"].size() == 2; });
+    const std::string printed = cluster().command({"recover", "plan"}).out;
+    EXPECT_NE(printed.find("cannot use the volume of replica 2: "), std::string::npos) << printed;
+    EXPECT_NE(printed.find("no report from: none"), std::string::npos) << printed;
+    recover_from(0);
+}
+
 TEST_F(QuorumLoss, TwoWipedWhileTheThirdIsDownFormNoEmptyCluster) {
     form();
     stop_writing_and_settle(3);

@@ -41,6 +41,19 @@ Json former_data_in(const Json& status) {
     return former;
 }
 
+// The record knows a volume that its agent refuses to use only as one without a report.
+Json unusable_volumes(const Json& plan, const Json& status) {
+    Json found = Json::array();
+    for (const Json& replica : plan["silent"])
+        for (const Json& problem : status["problems"])
+            if (problem["replica"] == replica &&
+                (problem["topic"] == "unusable" || problem["topic"] == "parked")) {
+                found.push_back({{"ordinal", replica}, {"why", problem["what"]}});
+                break;
+            }
+    return found;
+}
+
 Exit plan(const RecoverArguments& arguments) {
     auto target = Target::find(arguments, Target::Needs::agents);
     if (!target) return target.error();
@@ -62,6 +75,7 @@ Exit plan(const RecoverArguments& arguments) {
                                                    " is serving, so quorum is not lost; see " +
                                                    target->command("status"));
         plan["set_aside"] = former;
+        plan["unusable"] = status ? unusable_volumes(plan, *status) : Json::array();
         if (!printed(arguments, plan))
             std::cout << render_recovery(plan, target->command("recover apply")) << std::flush;
         return Exit::ok;

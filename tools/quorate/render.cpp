@@ -112,6 +112,23 @@ std::string render_troubles(const Json& members) {
     return text;
 }
 
+std::string render_quota(const Json& members) {
+    std::optional<double> fullest;
+    std::string text;
+    for (const Json& member : members) {
+        // Only the member's own agent reports this, unless its release is older.
+        const auto quota = member.value("quota_bytes", std::uint64_t{0});
+        const auto size = member["db_size_bytes"].get<std::uint64_t>();
+        if (quota == 0 || size == 0) continue;
+        const double percent = 100 * static_cast<double>(size) / static_cast<double>(quota);
+        if (percent <= fullest) continue;
+        fullest = percent;
+        text = "the database uses " + render_size(size) + " of its " + render_size(quota) +
+               " quota (" + std::to_string(static_cast<int>(percent)) + "%)\n";
+    }
+    return text;
+}
+
 std::string render_others(const Json& others) {
     std::string text;
     for (const Json& other : others) {
@@ -227,7 +244,13 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
         text += "  replica " + text_in(survivor, "ordinal") + "  term " +
                 text_in(survivor, "term") + "  index " + text_in(survivor, "index") + "\n";
     text += "volumes lost: " + list_of(plan["gone"]) + "\n";
-    text += "no report from: " + list_of(plan["silent"]) + "\n";
+    Json silent = plan["silent"];
+    for (const Json& one : plan.value("unusable", Json::array())) {
+        silent.erase(std::remove(silent.begin(), silent.end(), one["ordinal"]), silent.end());
+        text += "cannot use the volume of replica " + text_in(one, "ordinal") + ": " +
+                text_in(one, "why") + "\n";
+    }
+    text += "no report from: " + list_of(silent) + "\n";
     text += "acknowledged writes: ";
     text += plan["may_lose"] == true
                 ? "may be lost if they exist only on lost or unreachable replicas\n"
@@ -265,6 +288,7 @@ std::string render_status(const Json& status, Colour colour) {
         if (beside) rows.back().push_back(render_control_plane(member));
     }
     text += render_table(rows);
+    text += render_quota(status["members"]);
     text += render_others(status.value("other_members", Json::array()));
     text += render_unresolved(status["members"]);
     text += render_troubles(status["members"]);

@@ -19,6 +19,9 @@ void spell_steps(nlohmann::json& problems, const std::string& statefulset,
 // A paragraph for each problem. The last one ends with the step to take first.
 std::string render_problems(const nlohmann::json& problems, Colour colour);
 
+// One line about the member that is closest to its quota; empty: none reports one.
+std::string render_quota(const nlohmann::json& members);
+
 // A heading, a table with one line for each member, the last decision, and then the problems.
 std::string render_status(const nlohmann::json& status, Colour colour);
 

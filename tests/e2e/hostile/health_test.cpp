@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <fstream>
+#include <thread>
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
@@ -254,8 +255,11 @@ TEST_F(LongMemory, AKillByTheKernelNamesTheLimitToRaise) {
             continue;
         return !(found = problem(0, "its cgroup used 200 of 200 MiB")).is_null();
     });
+    cluster().await_steady(1);
+    EXPECT_FALSE(problem(0, "lack of memory").is_null()) << "also after etcd is back";
     type_command_of(found);
     EXPECT_EQ(text_of(group / "memory.limit_in_bytes"), std::to_string(400 << 20) + "\n");
+    cluster().await("no problem", [&] { return problem(0, "").is_null(); });
     cluster().await_steady(1);
 }
 
@@ -303,8 +307,21 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
     EXPECT_EQ(cluster().etcd_pid(1), other);
     EXPECT_GT(await_problem(2, "disk is not responding")["since_us"], 0);
     expect_not_ready(2);
+    const std::string waited =
+        cluster().command({"wait", "--for", "steady", "--timeout", "3s"}).err;
+    EXPECT_LT(waited.find("disk is not responding"), waited.find("not steady after")) << waited;
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     cluster().await_steady(3);
+}
+
+TEST_P(FrozenDisk, IsNamedByTheFirstStatus) {
+    form_with_the_disk_at(GetParam());
+    stop_writing_and_settle(3);
+    ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
+    std::this_thread::sleep_for(std::chrono::seconds(1));  // so long an earlier write counts
+    const nlohmann::json first = cluster().status();
+    EXPECT_NE(first["phase"], "steady");
+    EXPECT_EQ(first["problems"].back()["replica"], 2) << first;
 }
 INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("replica-2"));
 INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("replica-2/etcd"));

@@ -83,6 +83,34 @@ TEST(Status, AMemberThatAnotherProgramAddedIsListedWithItsAddress) {
               "member beef belongs to no replica: learner at http://10.0.0.9:2380\n");
 }
 
+TEST(Status, AddingAMemberAtAnUnchangedSizeIsARepair) {
+    State state = state_of_three();
+    state.cluster.phase = ClusterPhase::growing;
+    EXPECT_EQ(status_from(state, {})["view"]["cluster_phase"], "growing");
+    EXPECT_EQ(status_from(state, {.size_reached = 1})["view"]["cluster_phase"], "growing");
+    EXPECT_EQ(status_from(state, {.size_reached = 3})["view"]["cluster_phase"], "repairing");
+}
+
+TEST(Status, AStuckReplicaIsNeitherServingNorAVoterAfterItsRemoval) {
+    State state = state_of_three();
+    EXPECT_EQ(status_from(state, {.is_stuck = true})["self"]["phase"], "stuck");
+    state.facts.own_list->members.pop_back();
+    MemberStatus removed = serving(2);
+    removed.serves = false;
+    EXPECT_EQ(status_from(state, {.latest = {{2, removed}}})["view"]["members"][2]["role"], "none");
+}
+
+TEST(Status, TheQuotaIsShownForTheFullestMember) {
+    Json members = Json::array();
+    for (const std::uint64_t mebibytes : {512, 1536, 1024}) {
+        MemberStatus own = serving(0);
+        own.db_size = Bytes{mebibytes << 20};
+        members.push_back(status_from(
+            state_of_three(), {.latest = {{0, own}}, .quota = Bytes{2048UL << 20}})["self"]);
+    }
+    EXPECT_EQ(cli::render_quota(members), "the database uses 1.5 GiB of its 2.0 GiB quota (75%)\n");
+}
+
 TEST(Status, CertificatesAreReportedByTheOwnAgent) {
     const Json quiet = status_from(state_of_three(), {})["self"];
     EXPECT_TRUE(quiet["certificate"].is_null());

@@ -169,6 +169,7 @@ std::string render_verdict(const Json& picture, const Spoken& spoken) {
         text += " is " + text_in(status, "phase") + ": " + std::to_string(ready) + " of " +
                 text_in(status, "desired") + " ready, epoch " + text_in(status, "epoch") +
                 ", record " + text_in(status, "record_revision") + "\n";
+    text += render_quota(members);
     text += render_unresolved(members);
     text += in_kubectls_words(render_troubles(members), spoken);
     for (const Json& pod : picture["pods"])

@@ -1,0 +1,46 @@
+#include "adapters/host/disk_probe.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+
+#include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
+
+namespace quorate::host {
+namespace {
+
+constexpr Span write_counts_for = seconds(1);  // `wait` asks up to fifty times a second
+
+bool ends_within(const std::shared_future<Instant>& writing, Span span) {
+    return writing.wait_for(std::chrono::microseconds(span.us)) == std::future_status::ready;
+}
+
+}  // namespace
+
+int try_to_write(const std::filesystem::path& folder) {
+    const FileDescriptor open(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (open.get() >= 0 && ::futimens(open.get(), nullptr) == 0 && ::fsync(open.get()) == 0)
+        return 0;
+    return errno == EIO || errno == EROFS || errno == ESTALE || errno == ENOTCONN ? errno : 0;
+}
+
+std::optional<Span> DiskProbe::stalled_for(const std::filesystem::path& folder) {
+    const std::lock_guard guard(mutex_);
+    const Instant now = clock::since_boot();
+    if (!writing_.valid() ||
+        (ends_within(writing_, Span{}) && now >= writing_.get() + write_counts_for)) {
+        began_ = now;
+        writing_ = std::async(std::launch::async, [folder] {
+            try_to_write(folder);  // Health reports errors
+            return clock::since_boot();
+        });
+    }
+    if (ends_within(writing_, began_ + patience - now)) return std::nullopt;
+    return clock::since_boot() - began_;
+}
+
+}  // namespace quorate::host
