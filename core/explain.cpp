@@ -77,8 +77,8 @@ struct Words {
 
 struct Seen {
     std::string operator()(const AgentStarted& seen) const {
-        return "the agent of replica " + ordinal_text(seen.settings.self) + " started, etcd " +
-               to_text(seen.settings.etcd_version);
+        return "the agent of replica " + ordinal_text(seen.settings.self) +
+               " started; its etcd version is " + to_text(seen.settings.etcd_version);
     }
     std::string operator()(const DesiredSeen& seen) const {
         return std::to_string(seen.desired.replicas) + " replicas are desired";
@@ -212,26 +212,31 @@ const char* because_of_retired(RuleId rule) {
         const char* text;
     };
     constexpr Reason reasons[] = {
-        {RuleId::R01, "examines the volume before etcd starts (now rule X03)"},
+        {RuleId::R01, "examines the volume before etcd starts (replaced by rule X03)"},
         {RuleId::R02,
-         "there is no cluster yet; writes to the record that this volume is empty (now rule X22)"},
-        {RuleId::R06, "the volume is usable; assigns it a new nonce (now rule X28)"},
+         "there is no cluster yet; writes to the record that this volume is empty (replaced by "
+         "rule X22)"},
+        {RuleId::R06, "the volume is usable; assigns it a new nonce (replaced by rule X28)"},
         {RuleId::R12,
-         "the volume does not hold its member's latest data; sets the data aside (now rule X25)"},
-        {RuleId::R14, "there is no data to start from; asks to join as a learner (now rule X27)"},
+         "the volume does not hold its member's latest data; sets the data aside (replaced by rule "
+         "X25)"},
+        {RuleId::R14,
+         "there is no data to start from; asks to join as a learner (replaced by rule X27)"},
         {RuleId::R17,
          "the replica is beyond the desired replica count, or the cluster is paused; etcd stays "
-         "stopped (now rule X29)"},
+         "stopped (replaced by rule X29)"},
         {RuleId::R19,
-         "a rebuild from this volume is approved; rebuilds the cluster (now rule X10)"},
-        {RuleId::R23, "writes this volume's last log position to the record (now rule X06)"},
-        {RuleId::R24, "the agent exits (now rule X05)"},
+         "a rebuild from this volume is approved; rebuilds the cluster (replaced by rule X10)"},
+        {RuleId::R23,
+         "writes this volume's last log position to the record (replaced by rule X06)"},
+        {RuleId::R24, "the agent exits (replaced by rule X05)"},
         {RuleId::R25, "manual action is required (each cause now has its own rule)"},
         {RuleId::R28,
-         "the cluster record was lost or rolled back; restores the newest version (now rule X04)"},
+         "the cluster record was lost or rolled back; restores the newest version (replaced by "
+         "rule X04)"},
         {RuleId::R29,
          "this volume has newer data than the approved rebuild would keep; cancels the rebuild "
-         "(now rule X14)"},
+         "(replaced by rule X14)"},
     };
     for (const Reason& reason : reasons)
         if (reason.rule == rule) return reason.text;

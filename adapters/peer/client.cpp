@@ -77,7 +77,7 @@ struct Client::Wire {
             response.body.size() > letter_size_max ? std::nullopt : from_wire(response.body);
         if (!letter || letter->from != peer || letter->to != self ||
             letter->answers != own.sequence || of_other_clusters(letter->report, own))
-            return refused("the response is from the wrong agent or for a different report",
+            return refused("the response is from the wrong agent or answers a different request",
                            where());
         return std::move(*letter);
     }

@@ -48,8 +48,8 @@ const MustKnow* unmet_need(const State& state, const CommandBody& body) {
 }
 
 std::string text_of(const MustKnow& need, const Evidence& known) {
-    return std::string("information about the ") + name_of(need.subject) + " must be " +
-           name_of(need.at_least) + ", but is " + name_of(known.strength);
+    return std::string("needs evidence of strength ") + name_of(need.at_least) + " about the " +
+           name_of(need.subject) + ", but the strength is " + name_of(known.strength);
 }
 
 }  // namespace quorate

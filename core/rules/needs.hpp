@@ -22,7 +22,7 @@ std::span<const MustKnow> needs_of(const CommandBody& body);
 // The first need that is not met; nullptr: all are met.
 const MustKnow* unmet_need(const State& state, const CommandBody& body);
 
-// "information about the members must be linearizable, but is cached"
+// "needs evidence of strength linearizable about the members, but the strength is cached"
 std::string text_of(const MustKnow& need, const Evidence& known);
 
 }  // namespace quorate

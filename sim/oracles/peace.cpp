@@ -132,7 +132,9 @@ void Peace::watch_outage() {
     if (outage_->members.empty()) outage_->members = now;
     ++findings_.counts.outages;
     if (now == outage_->members) return;
-    findings_.report("L8", "a member changed although the only fault is an API outage");
+    findings_.report("L8",
+                     "a member was replaced, restarted or otherwise changed although the only "
+                     "fault is an API outage");
     outage_->quiet_since = Instant{};  // reported once
 }
 

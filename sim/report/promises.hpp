@@ -37,7 +37,7 @@ inline constexpr Promise promises[] = {
     {"L1",   "once the faults are over, the cluster becomes as desired and stays so", "a cluster that stays half repaired"},
     {"L3",   "the leader is removed only when no other member can lead", "elections that a repair could have avoided"},
     {"L4",   "an alarm, a changed volume or a stuck learner is noticed within two checks", "damage that spreads before anything is done"},
-    {"L6",   "scaling takes a limited time for each member that comes or goes", "a StatefulSet that never reaches its replicas"},
+    {"L6",   "scaling takes a limited time for each member that comes or goes", "a StatefulSet that never reaches its replica count"},
     {"L7",   "a cluster that cannot recover by itself parks, with the reason and the next step", "an outage without a next step"},
     {"L8",   "a healthy cluster stays as it is while the Kubernetes API is unavailable", "an outage of the API that becomes an outage of etcd"},
     {"L11",  "every command ends by its deadline, and interrupted work is continued", "a repair that hangs for ever"},

@@ -182,7 +182,7 @@ class Runner {
 
     std::string runs_release(const Words& words) const {
         const auto one = replica(words, 2);
-        if (!one || words.size() != 4) return "release needs a replica and a release";
+        if (!one || words.size() != 4) return "\"release\" needs a replica and an etcd version";
         const MemberStatus status = world_->cluster.status(*one);
         if (!status.answers) return "the member does not answer";
         return status.version == parse_version(words[3]) ? "" : to_text(status.version);
@@ -439,7 +439,7 @@ ScriptOutcome run_lines(const std::string& text, Onlooker* onlooker) {
         const Words words = words_of(line);
         if (number == 1) {
             if (words.empty() || words[0] != "claim") {
-                outcome.failure = "line 1: the first line must be the claim";
+                outcome.failure = "line 1: the first line must begin with the word \"claim\"";
                 return outcome;
             }
             outcome.claim = line.substr(line.find("claim") + 6);

@@ -78,7 +78,7 @@ class Parser {
         if (is_comment(words)) return {};
         const std::string rest = joined(words, 1, words.size());
         if (scenario_.claim.empty() && words[0] != "claim")
-            return "the first line must be the claim";
+            return "the first line must begin with the word \"claim\"";
         if (words[0] == "claim") {
             scenario_.claim = rest;
         } else if (words[0] == "source") {

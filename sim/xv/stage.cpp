@@ -106,14 +106,14 @@ class Stage {
     // The member that a word names. If it names none, the scenario cannot be played.
     std::uint8_t member(const Words& words, std::size_t at) {
         const auto o = at < words.size() ? ordinal_of(words[at]) : std::nullopt;
-        if (!o) fail("word " + std::to_string(at + 1) + " must be a member, a to i");
+        if (!o) fail("word " + std::to_string(at + 1) + " must be a member (a letter from a to i)");
         return o.value_or(0);
     }
     Ordinals members(const Words& words, std::size_t from) {
         Ordinals list;
         for (std::size_t at = from; at < words.size(); ++at)
             list.push_back(member(words, at));
-        if (list.empty()) fail("no member is named");
+        if (list.empty()) fail("no member is specified");
         return list;
     }
     std::uint64_t number(const Words& words, std::size_t at) {

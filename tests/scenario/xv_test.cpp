@@ -72,7 +72,8 @@ TEST(XvGrammar, AnAnswerThatDidNotComeInTimeSaysNothingUnlessTheFileSaysSo) {
 }
 
 TEST(XvGrammar, WhatItDoesNotKnowIsRefused) {
-    EXPECT_EQ(parse("bad", "boot a\n").fault, "line 1: boot a: the first line must be the claim");
+    EXPECT_EQ(parse("bad", "boot a\n").fault,
+              "line 1: boot a: the first line must begin with the word \"claim\"");
     EXPECT_EQ(parse("bad", "claim x\nexplode a\n").fault, "line 2: explode a: unknown step");
     EXPECT_EQ(parse("bad", "claim x\nboot a\n= ok\n").fault,
               "line 3: = ok: the previous line has no outcome to compare");

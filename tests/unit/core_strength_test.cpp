@@ -134,8 +134,10 @@ TEST(Invariant, ACommandThatKnowsTooLittleIsFound) {
     const auto found = violations(state, decision, counts);
     ASSERT_EQ(1U, found.size());
     EXPECT_EQ("S12", found[0].id);
-    EXPECT_EQ("DisarmCorrupt: information about the members must be linearizable, but is cached",
-              found[0].what);
+    EXPECT_EQ(
+        "DisarmCorrupt: needs evidence of strength linearizable about the members, but the "
+        "strength is cached",
+        found[0].what);
     EXPECT_EQ(1U, counts.evidence);
 }
 

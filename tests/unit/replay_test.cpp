@@ -261,7 +261,8 @@ TEST_F(Replay, TheTimelinePrintsWhatWhyAndWhatForInOrder) {
     for (const auto& record : journal_.records)
         text += timeline.add(record.seq, wire::encode_entry(record.entry));
     EXPECT_EQ(text.substr(0, text.find('\n')),
-              "2026-03-04T05:06:07.010008Z #1 the agent of replica 0 started, etcd 3.6.11");
+              "2026-03-04T05:06:07.010008Z #1 the agent of replica 0 started; its etcd version is "
+              "3.6.11");
     EXPECT_NE(text.find("\n    wants #1 examine the volume\n"), std::string::npos) << text;
     EXPECT_NE(text.find(" [examine the volume]\n"), std::string::npos) << text;
 }

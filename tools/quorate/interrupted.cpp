@@ -45,7 +45,7 @@ Interrupted interrupted_migration(const MigrationState& state, const std::string
                 "quorate migrate abort" + dir, ""};
     return {"the migration from " + state.source.place,
             is_switching(state) ? "during the final switch; the old store may already refuse writes"
-                                : "while it was " + std::string(name_of_enumerator(state.phase)) +
+                                : "in the phase " + std::string(name_of_enumerator(state.phase)) +
                                       "; the old store is still serving",
             "quorate migrate apply --token " + state.token + dir +
                 (state.then.empty() ? "" : " --then " + as_word(state.then)),

@@ -11,8 +11,8 @@
 namespace quorate::cli {
 
 inline constexpr const char* migration_source_help =
-    "kine's database: sqlite:PATH, postgres://USER@HOST/DATABASE or mysql://USER@HOST/DATABASE; "
-    "https://ADDRESS of an etcd; or a data directory";
+    "kine's database (sqlite:PATH, postgres://USER@HOST/DATABASE or mysql://USER@HOST/DATABASE), "
+    "an etcd (https://ADDRESS), or a data directory";
 
 // `scratch`: for certificates and copies. `setup`: the file of the new cluster, whose etcd reads a
 // data directory; without it, the etcd in PATH does. Refused: the address is malformed or names a

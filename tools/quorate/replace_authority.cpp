@@ -22,8 +22,8 @@ Exit restart_outdated(AuthorityPlace& place, const Authority& authority) {
         const std::string name = "replica " + std::to_string(next.value);
         if (std::find(restarted.begin(), restarted.end(), next) != restarted.end())
             return fail(Exit::failed, name +
-                                          " was restarted, but the CAs that its etcd trusts still "
-                                          "differ from the latest ca.crt");
+                                          " was restarted, but its etcd still does not trust "
+                                          "exactly the CAs in the latest ca.crt");
         if (const Exit served = place.restart(next); served != Exit::ok) return served;
         restarted.push_back(next);
         std::cout << name << " is serving again and trusts "

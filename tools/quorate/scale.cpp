@@ -62,7 +62,7 @@ Exit scale(const ScaleArguments& arguments) {
     if (auto written = local::write_desired(layout.desired(), desired); !written)
         return fail(Exit::failed, written.error());
     if (replicas > 0 && replicas % 2 == 0)
-        warn(std::to_string(replicas) + " replicas tolerate no more failures than " +
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
              std::to_string(replicas - 1) + "; an odd number is better");
     if (!arguments.wait) return Exit::ok;
     return await(layout, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);

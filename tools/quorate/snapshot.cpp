@@ -179,7 +179,7 @@ Exit get(const SnapshotArguments& arguments) {
     std::cout << got->title << ": written to " << arguments.to
               << "; to create a cluster from it: quorate up --from " << arguments.to
               << "; without Quorate: etcdutl snapshot restore " << arguments.to
-              << " (etcdctl up to 3.5)" << std::endl;
+              << " (up to etcd 3.5, use etcdctl)" << std::endl;
     return Exit::ok;
 }
 
@@ -360,7 +360,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
     pruned
         .add_option(
             "--keep", arguments->keep,
-            "retention rules, such as last=3,daily=7,weekly=5,monthly=12,within=2d; also: hourly")
+            "retention rules, such as last=3,hourly=24,daily=7,weekly=5,monthly=12,within=2d")
         .required();
     pruned.add_flag("--yes", arguments->yes,
                     "delete the snapshots; by default they are only listed");

@@ -493,7 +493,7 @@ Exit up(const UpArguments& arguments) {
         std::cout << "starting with the data from " << *name << std::endl;
     }
     if (replicas > 0 && replicas % 2 == 0)
-        warn(std::to_string(replicas) + " replicas tolerate no more failures than " +
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
              std::to_string(replicas - 1) + "; an odd number is better");
     print_kept_settings(arguments, planned->setup.assigned);
     block_signals();
