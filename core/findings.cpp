@@ -260,7 +260,7 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        replica,
                        member.since,
                        "its name does not resolve",
-                       "keeps the member until its name resolves",
+                       "does not replace the member while DNS fails",
                        "fix DNS"};
     return Finding{Topic::member,
                    replica,

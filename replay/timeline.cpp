@@ -79,7 +79,7 @@ std::string Timeline::add(EventSeq seq, std::string_view entry) {
 std::string render(const Source& source) {
     std::string text;
     if (const auto& snapshot = source.snapshot())
-        text += "from the snapshot at " + number(snapshot->at.value) + "\n";
+        text += "from the snapshot at event " + number(snapshot->at.value) + "\n";
     Timeline timeline;
     const std::string error = source.for_each(
         [&](EventSeq seq, std::string_view entry) { text += timeline.add(seq, entry); });

@@ -55,10 +55,10 @@ Result<int> connect_to(const std::filesystem::path& socket) {
     }
     if (is_believed(peer.uid, socket)) return fd;
     ::close(fd);
-    return refused("a process owned by user " + std::to_string(peer.uid) +
-                       " listens on this socket, not one of your agents; remove the socket, or run "
-                       "the command as that user",
-                   socket);
+    return refused(
+        "the process that listens on this socket is owned by user " + std::to_string(peer.uid) +
+            " and is not one of your agents; remove the socket, or run the command as that user",
+        socket);
 }
 
 grpc::ChannelArguments channel_arguments() {

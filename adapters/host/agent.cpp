@@ -202,8 +202,8 @@ class Agent {
         if (engine_.take(batch) == Durable::no) {
             log_->line(log::Level::error, "the journal cannot be written: " + journal_->failure());
             std::fprintf(stderr,
-                         "quorate: replica %u: the journal cannot be written: %s; free space on "
-                         "the volume or repair it; the agent stops and will be started again\n",
+                         "quorate: replica %u: the journal cannot be written: %s; free up space on "
+                         "the volume, or repair it; the agent stops and will be started again\n",
                          config_.self.value, journal_->failure().c_str());
             exit_code_ = exit_journal;
             loop_.stop();

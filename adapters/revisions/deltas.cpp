@@ -145,7 +145,7 @@ class Applying {
             return refused(std::string("is damaged: ") + error.what(), object);
         }
         if (revision_ != delta.last)
-            return refused("does not end with the revision in its name", object);
+            return refused("its last revision differs from the one in its name", object);
         return {};
     }
 

@@ -171,7 +171,7 @@ const char* because(RuleId planner_rule) {
             return "a voter has never started and does not belong to any replica; it counts "
                    "towards the quorum but cannot vote";
         default:
-            return "not a membership planner rule";
+            return "not a rule for planning membership changes";
     }
 }
 

@@ -516,7 +516,7 @@ constexpr std::array table{
     parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; the data was left in place", restore_last_copy),
     parks<survivor_has_a_volume_of_another_replica>
                                            (X37, "another replica's volume is mounted here, but the pending rebuild needs this replica's own volume",
-                                                 "mount this replica's own volume; if it is lost, move the other replica's data away", owner_of_volume),
+                                                 "mount this replica's own volume; if it is lost, move the data off the volume that is mounted here", owner_of_volume),
     row  <survivor_is_another_volume>      (X12, refuse_order, "the survivor's volume is not the one that was approved; cancels the rebuild", discontinuity_alone),
     row  <survivor_is_empty>               (X13, ask_admission, "the survivor's volume is lost; asks to join as a learner", name_so_far_or_empty),
     waits<is_survivor>                     ("the record cannot be written right now"),

@@ -261,7 +261,7 @@ void Oracles::check_content(std::uint8_t leader) {
     }
     if (missing == 0) return;
     report("S4", name(leader) + " is the leader but lacks " + std::to_string(missing) +
-                     " acknowledged writes, the first of them " + std::to_string(first));
+                     " acknowledged writes, starting with write " + std::to_string(first));
     forgive_all();  // reported once
 }
 

@@ -21,7 +21,7 @@ inline constexpr Promise promises[] = {
     {"S5",   "etcd starts under a member's ID only on the data that this member last ran with", "a member that has forgotten its vote and its log, after its disk was wiped, copied or rolled back"},
     {"S6",   "the last copy of an acknowledged write is never moved away", "a repair that destroys what could still be recovered"},
     {"S7",   "a forced rebuild takes the replica whose log reaches furthest, and only after a person approved it or asked for one replica", "more lost writes than necessary"},
-    {"S8",   "after a rebuild, revisions start above all that clients have seen", "controllers that keep watching and never see another change"},
+    {"S8",   "after a rebuild, revisions are higher than any that clients have seen", "controllers that keep watching and never see another change"},
     {"S9",   "a learner is promoted only when its content equals the leader's", "a member that counts as a copy and holds nothing"},
     {"S10",  "replica, member, peer URL and volume belong together one to one", "two members on one volume, or two volumes for one member"},
     {"S11",  "only the agent that holds authority changes the cluster", "two agents that undo each other's repairs"},

@@ -154,7 +154,7 @@ std::string take_next_step(World& world) {
         waits_for(world, ParkedBy::replica) || waits_for(world, ParkedBy::quorum);
     if (!misses_volumes) return {};
     if (world.bring_volumes_back()) return "bringing the volumes back";
-    return choose_the_cluster_of_a_volume(world) ? "choosing the cluster of a volume" : "";
+    return choose_the_cluster_of_a_volume(world) ? "choosing which cluster to keep" : "";
 }
 
 std::string listed(const std::vector<std::string>& texts) {

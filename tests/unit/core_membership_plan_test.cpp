@@ -121,7 +121,8 @@ TEST(Plan, EachReasonOfThePlannerHasACase) {
         for (const Case& one : cases)
             met = met || static_cast<int>(one.rule) == rule;
         EXPECT_TRUE(met) << rule_name(static_cast<RuleId>(rule));
-        EXPECT_STRNE("not a membership planner rule", because(static_cast<RuleId>(rule)));
+        EXPECT_STRNE("not a rule for planning membership changes",
+                     because(static_cast<RuleId>(rule)));
     }
 }
 

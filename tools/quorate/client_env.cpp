@@ -80,8 +80,8 @@ Result<void> write_client_env(const local::Layout& layout, const Setup& setup,
     if (replicas == 0) return {};
     std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
     text +=
-        "# Some commands need a single endpoint. Set the variable, since --endpoints conflicts "
-        "with it:\n";
+        "# Some commands need a single endpoint. Override ETCDCTL_ENDPOINTS; --endpoints would "
+        "conflict with it:\n";
     text += "#   ETCDCTL_ENDPOINTS=" + endpoints(setup.tls, setup.port_base, 1) +
             " etcdctl snapshot save snapshot.db\n";
     text += std::string(endpoints_begin) + endpoints(setup.tls, setup.port_base, replicas) + "'\n";

@@ -27,7 +27,7 @@ void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments) {
     verb.add_option("--keep", arguments.keep,
                     "retention rules to apply after the snapshot, as for prune");
     verb.add_option("--encrypt-to", arguments.public_keys,
-                    "age or SSH public key to encrypt with; repeatable; needs the age program")
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
     add_output(verb, arguments.output);
 }

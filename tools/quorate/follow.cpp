@@ -606,7 +606,7 @@ void add_follow(const Verb& snapshot) {
     verb.add_option("--spool", arguments->spool,
                     "directory that buffers changes until they reach the store; survives restarts");
     verb.add_option("--encrypt-to", arguments->public_keys,
-                    "age or SSH public key to encrypt with; repeatable; needs the age program")
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
     verb.add_option("--drill", arguments->drill,
                     "when to test-restore the newest snapshot, in the format of --schedule; needs "

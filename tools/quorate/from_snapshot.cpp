@@ -200,7 +200,7 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
     if (source.name.empty() && cluster != source.cluster &&
         std::any_of(all.begin(), all.end(),
                     [&](const revisions::Manifest& one) { return one.origin.lineage != cluster; }))
-        warn(source.place + ": has snapshots of several clusters; using the one from " +
+        warn(source.place + ": has snapshots of several clusters; using a snapshot of cluster " +
              cluster.value);
     // A copy of a store may lack what was written last.
     for (const std::string& object : listed->unfinished)

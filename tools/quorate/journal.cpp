@@ -119,7 +119,8 @@ Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl
 
 void add_journal(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<JournalArguments>();
-    const Verb verb = program.add_verb("journal", "inspects a journal; agents may be running");
+    const Verb verb =
+        program.add_verb("journal", "inspects a journal, even while its agent is running");
     const auto add = [&](const char* name, const char* meaning,
                          Exit (*act)(const JournalArguments&)) {
         const Verb part = verb.add_verb(name, meaning);

@@ -74,7 +74,7 @@ std::string render(const Surplus& surplus) {
     for (const revisions::Manifest& one : surplus.snapshots)
         rows.push_back({one.name, render_size(one.size), "- (delete)"});
     for (const std::string& object : surplus.unfinished)
-        rows.push_back({object, "", "- (delete; unfinished)"});
+        rows.push_back({object, "", "- (delete this unfinished object)"});
     return render_table(rows);
 }
 

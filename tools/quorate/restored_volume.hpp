@@ -27,7 +27,7 @@ struct Source {
 };
 
 inline constexpr const char* identity_help =
-    "age or SSH private key file, for an encrypted snapshot";
+    "private key file (age or SSH), for an encrypted snapshot";
 
 struct Fetched {
     std::string title;        // for people

@@ -97,8 +97,8 @@ Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>
     if (wanted == "none") return {};
     if (!choices.backup_drill.empty() && !choices.backup_encrypt_to.empty())
         return refused(
-            "a drill cannot restore an encrypted backup; set backup_drill or backup_encrypt_to to "
-            "none",
+            "a drill cannot restore an encrypted backup; set backup_drill=none or "
+            "backup_encrypt_to=none",
             "backup_drill");
     if (wanted.empty()) return {};
     if (auto store = store::open_store(wanted); !store) return tl::unexpected(store.error());

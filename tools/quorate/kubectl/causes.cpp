@@ -110,7 +110,8 @@ class Inquiry {
                     "change the Helm values, or the policy named in this message",
                     by_kubectl({"describe", "statefulset", cluster_.name()})};
         const std::string sizes =
-            "controlPlane.statefulSet.resources or .persistence.volumeClaim.size";
+            "controlPlane.statefulSet.resources or "
+            "controlPlane.statefulSet.persistence.volumeClaim.size";
         if (const auto values = values_required_by(message); !values.empty()) {
             cause.step = "the quota requires resource requests or limits; make this change" +
                          kept_in_values(values);

@@ -89,7 +89,9 @@ void add_pause(const Verb& program) {
     pausing.runs([arguments] { return pause(*arguments); });
     const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");
     add_target(resuming, *arguments);
-    resuming.add_option("--replicas", arguments->replicas, "number of replicas to start instead")
+    resuming
+        .add_option("--replicas", arguments->replicas,
+                    "number of replicas to start; default: as many as before the pause")
         .in_range(1U, limits::replicas_max);
     resuming.runs([arguments] { return resume(*arguments); });
 }

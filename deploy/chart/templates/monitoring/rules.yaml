@@ -120,7 +120,7 @@ spec:
           annotations:
             summary: "{{ $cluster }}, for at least 15m: the agents are rejecting each other's reports ({{ "{{ $labels.reason }}" }})"
             description: |-
-              Quorate: ignores these reports, which can delay repairs
+              Quorate: ignores these reports, so repairs can be delayed
               next step: check that all pods use the same image, then compare their CAs: kubectl quorate certificates list {{ $target }}
         - alert: QuorateRecordReplaced
           expr: sum(increase(quorate_rules_total{ {{- $of -}} ,rule=~"R27|X04"}[15m])) > 0
