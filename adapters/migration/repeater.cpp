@@ -32,7 +32,8 @@ tl::unexpected<Failure> changed_by_another(Revision now, Revision expected) {
     return refused(
         "is at revision " + std::to_string(now.value) + " instead of " +
             std::to_string(expected.value) +
-            "; another client is writing to it; stop that client until the migration is done",
+            "; another client is writing to it, or a lease of only a few seconds expired there; "
+            "stop any such client, then repeat this command",
         new_etcd);
 }
 
@@ -144,7 +145,7 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
             see(revisions::key_of(*change), change->record);
             is_verified_ = is_verified_ && is_read_back(target, *change);
         }
-        if (clock::since_boot() >= leases_checked_ + seconds(1)) renew_leases(target);
+        if (clock::since_boot() >= leases_checked_ + milliseconds(250)) renew_leases(target);
     }
     return true;
 }
