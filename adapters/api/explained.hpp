@@ -16,7 +16,7 @@ struct Explained {
     std::vector<std::string> rules;
     std::string reason;  // empty: no decision was made
     std::vector<std::string> commands;
-    bool is_main = false;  // follows an exit of etcd, or causes an Event; not sent to clients
+    bool is_main = false;  // about a fault, or causes an Event; not sent to clients
     bool operator==(const Explained&) const = default;
 };
 

@@ -1,5 +1,6 @@
 #include "tools/quorate/records.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <system_error>
 
@@ -32,6 +33,16 @@ Result<api::Explained> explained(EventSeq seq, std::string_view bytes) {
     return host::explained_of(std::get<Event>(event), std::get<Decision>(decision));
 }
 
+// Of a retry only the newest round is kept: the attempt and its refusal.
+void forget_repeated(std::deque<api::Explained>& kept, const api::Explained& next) {
+    for (std::size_t back = 1; back <= std::min<std::size_t>(2, kept.size()); ++back) {
+        const auto earlier = kept.end() - static_cast<std::ptrdiff_t>(back);
+        if (earlier->reason != next.reason) continue;
+        kept.erase(earlier);
+        return;
+    }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<journal::Source>> open_source(const std::filesystem::path& path) {
@@ -62,7 +73,8 @@ Result<std::vector<api::Explained>> last_decisions(const journal::Source& source
                                                    Decisions which) {
     std::deque<api::Explained> last;
     auto read = for_each_record(source, source.first(), [&](const api::Explained& record) {
-        if (record.reason.empty() || (which == Decisions::main && !record.is_main)) return;
+        if (which == Decisions::main ? !record.is_main : record.reason.empty()) return;
+        if (which == Decisions::main) forget_repeated(last, record);
         last.push_back(record);
         if (last.size() > count) last.pop_front();
     });
