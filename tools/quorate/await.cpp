@@ -33,12 +33,11 @@ class Progress {
         if (Clock::now() < next_) return;
         for (const nlohmann::json& problem : status["problems"]) {
             const Finding one = host::finding_in(problem);
-            // Work needs no next step, and a member's silence is often just a restart.
-            const bool is_brief = one.topic <= Topic::member;
-            const std::string line =
-                "waiting: " + host::headline_of(one) + "; Quorate " + one.doing;
+            const std::string line = "waiting: " + host::headline_of(one) +
+                                     (one.topic == Topic::work ? "; Quorate " + one.doing : "");
             if (!shown_.insert(line).second) continue;
-            if (is_brief)
+            // Most problems pass by themselves, as in any restart, and need no next step.
+            if (one.topic < Topic::quorum)
                 std::cerr << line << std::endl;
             else
                 print_problems(target, nlohmann::json::array({problem}));
