@@ -13,9 +13,7 @@
 namespace quorate::host {
 namespace {
 
-constexpr Span write_counts_for = seconds(1);  // `wait` asks up to fifty times a second
-
-bool ends_within(const std::shared_future<Instant>& writing, Span span) {
+bool ends_within(const std::future<int>& writing, Span span) {
     return writing.wait_for(std::chrono::microseconds(span.us)) == std::future_status::ready;
 }
 
@@ -31,13 +29,9 @@ int try_to_write(const std::filesystem::path& folder) {
 std::optional<Span> DiskProbe::stalled_for(const std::filesystem::path& folder) {
     const std::lock_guard guard(mutex_);
     const Instant now = clock::since_boot();
-    if (!writing_.valid() ||
-        (ends_within(writing_, Span{}) && now >= writing_.get() + write_counts_for)) {
+    if (!writing_.valid() || ends_within(writing_, Span{})) {
         began_ = now;
-        writing_ = std::async(std::launch::async, [folder] {
-            try_to_write(folder);  // Health reports errors
-            return clock::since_boot();
-        });
+        writing_ = std::async(std::launch::async, try_to_write, folder);
     }
     if (ends_within(writing_, began_ + patience - now)) return std::nullopt;
     return clock::since_boot() - began_;

@@ -14,21 +14,21 @@ namespace quorate::host {
 // errno if the storage is at fault, else 0.
 int try_to_write(const std::filesystem::path& folder);
 
-// The check for a status request, whose answer must not rest on a write of several seconds ago.
+// The check for a status request, whose answer must not rest on an earlier write.
 // Thread-safe.
 class DiskProbe {
   public:
     // More than etcd's election timeout, and less than a client waits for an agent's status.
     static constexpr Span patience = milliseconds(1500);
 
-    // Begins a write unless one is under way or has just ended, and waits until that write is
+    // Begins a write unless one is under way, and waits until that write is
     // `patience` old. Returns its age if it has not ended by then.
     std::optional<Span> stalled_for(const std::filesystem::path& folder);
 
   private:
     std::mutex mutex_;
-    Instant began_;                        // since boot
-    std::shared_future<Instant> writing_;  // when it ended
+    Instant began_;             // since boot
+    std::future<int> writing_;  // its error is left to Health
 };
 
 }  // namespace quorate::host

@@ -142,9 +142,12 @@ TEST_F(LongQuorumLoss, ThePlanNamesVolumesThatAreDamaged) {
         for (const int ordinal : {1, 2})
             fs::resize_file(cluster().volume(ordinal) / "etcd/member/snap/db", 100);
     });
+    cluster().await("the damage in the status", [&] {
+        return cluster().command({"status"}).out.find("damaged") != std::string::npos;
+    });
     cluster().await("both volumes in the plan", [&] { return plan()["unusable"].size() == 2; });
     const std::string printed = cluster().command({"recover", "plan"}).out;
-    EXPECT_NE(printed.find("cannot use the volume of replica 2: "), std::string::npos) << printed;
+    EXPECT_NE(printed.find("left out: replica 2: "), std::string::npos) << printed;
     EXPECT_NE(printed.find("no report from: none"), std::string::npos) << printed;
     recover_from(0);
 }

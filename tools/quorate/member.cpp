@@ -14,6 +14,7 @@
 #include "adapters/revisions/trailer.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/etcd_binary.hpp"
+#include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 
 namespace quorate::cli {
@@ -26,7 +27,7 @@ Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::
                                    bool leads) {
     const nlohmann::json* found = nullptr;
     for (const nlohmann::json& member : status["members"])
-        if (member["ready"] == true && (found == nullptr || (leads && member["leader"] == true)))
+        if (serves_quorate(member) && (found == nullptr || (leads && member["leader"] == true)))
             found = &member;
     if (found == nullptr) return refused("no member is serving; see quorate status", layout.root());
     const std::string url = text_in(*found, "client_url");

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "adapters/host/findings.hpp"
 
@@ -29,8 +30,11 @@ const Json* best_view(const std::vector<Json>& answers) {
 
 Json members_of(const Json& view, const std::vector<Json>& answers) {
     std::map<std::uint32_t, Json> members;
-    for (const Json& member : view["members"])
+    for (Json member : view["members"]) {
+        // Only a replica's own agent can say that it is ready.
+        member["serves_without_agent"] = std::exchange(member["ready"], false);
         members[member["ordinal"].get<std::uint32_t>()] = member;
+    }
     for (const Json& answer : answers) {
         Json self = answer["self"];
         const auto ordinal = self["ordinal"].get<std::uint32_t>();
@@ -236,8 +240,12 @@ Json backup_of(const std::vector<Json>& answers) {
 
 }  // namespace
 
+bool serves_quorate(const Json& member) {
+    return member["ready"] == true || member.value("serves_without_agent", false);
+}
+
 bool serves_clients(const Json& member) {
-    return member["ready"] == true || member.value("denies_agent", false);
+    return serves_quorate(member) || member.value("denies_agent", false);
 }
 
 std::optional<Ordinal> authority_in(const std::vector<Json>& answers) {

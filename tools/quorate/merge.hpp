@@ -31,5 +31,7 @@ nlohmann::json merge(const Known& known, const std::vector<nlohmann::json>& answ
 // For one of a status's members. Without TLS, the authentication of etcd 3.6 denies the agent even
 // the member's status: then it is not ready, but serves clients that log in.
 bool serves_clients(const nlohmann::json& member);
+// The same, and its authentication accepts the agents and this program.
+bool serves_quorate(const nlohmann::json& member);
 
 }  // namespace quorate::cli

@@ -247,8 +247,7 @@ std::string render_recovery(const Json& plan, const std::string& apply) {
     Json silent = plan["silent"];
     for (const Json& one : plan.value("unusable", Json::array())) {
         silent.erase(std::remove(silent.begin(), silent.end(), one["ordinal"]), silent.end());
-        text += "cannot use the volume of replica " + text_in(one, "ordinal") + ": " +
-                text_in(one, "why") + "\n";
+        text += "left out: replica " + text_in(one, "ordinal") + ": " + text_in(one, "why") + "\n";
     }
     text += "no report from: " + list_of(silent) + "\n";
     text += "acknowledged writes: ";

@@ -11,6 +11,7 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/merge.hpp"
 #include "tools/quorate/output.hpp"
 #include "tools/quorate/render.hpp"
 #include "tools/quorate/verbs.hpp"
@@ -140,8 +141,7 @@ tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& 
 
 bool quorum_serves(const local::Layout& layout) {
     const Json status = cluster_status(layout);
-    return std::any_of(status["members"].begin(), status["members"].end(),
-                       [](const Json& member) { return member["ready"] == true; });
+    return std::any_of(status["members"].begin(), status["members"].end(), serves_quorate);
 }
 
 Exit purge_kept(const SetAsideArguments& arguments) {

@@ -5,7 +5,6 @@
 
 #include <csignal>
 #include <fstream>
-#include <thread>
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
@@ -300,7 +299,6 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
     stop_writing_and_settle(3);  // without writes, reads go on to succeed
     const pid_t other = cluster().etcd_pid(1);
     ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
-    // At once, while the status may still be steady.
     const Ran upgrade = cluster().command(
         {"upgrade", "--etcd", cluster().etcd(), "--replica", "1", "--timeout", "5s"});
     EXPECT_NE(upgrade.status, 0);
@@ -318,7 +316,6 @@ TEST_P(FrozenDisk, IsNamedByTheFirstStatus) {
     form_with_the_disk_at(GetParam());
     stop_writing_and_settle(3);
     ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
-    std::this_thread::sleep_for(std::chrono::seconds(1));  // so long an earlier write counts
     const nlohmann::json first = cluster().status();
     EXPECT_NE(first["phase"], "steady");
     EXPECT_EQ(first["problems"].back()["replica"], 2) << first;

@@ -83,6 +83,14 @@ TEST(Merge, AnAgentThatDoesNotAnswerIsNotSteady) {
     EXPECT_EQ(merge(desired(3), reported)["members"].size(), 3U);
 }
 
+TEST(Merge, AReplicaWithoutAnAgentIsNotReadyButItsMemberServes) {
+    auto reported = answers(3);
+    reported.pop_back();
+    const Json silent = merge(desired(3), reported)["members"][2];
+    EXPECT_EQ(silent["ready"], false);
+    EXPECT_TRUE(serves_clients(silent));
+}
+
 TEST(Merge, OwnNewsWinOverWhatOthersSaw) {
     auto reported = answers(3);
     reported[2]["self"]["ready"] = false;
