@@ -209,7 +209,7 @@ std::optional<Finding> of_own_replica(const State& state) {
             if (state.process.failures > 0) return of_own_etcd(state);
             if (facts.disk && facts.disk->shape == DiskShape::unreadable)
                 return work(self, quiet_since(facts, self),
-                            "its volume is damaged: " + facts.disk->fault,
+                            "its data cannot be used: " + facts.disk->fault,
                             "keeps the data in place until another member is serving");
             return busy("etcd is not serving yet", "checks the volume before starting etcd");
         case ReplicaPhase::gathering:
