@@ -156,7 +156,10 @@ void keep_private(const std::filesystem::path& directory) {
 
 Result<void> remove_tree(const fs::path& directory) {
     std::error_code error;
-    fs::remove_all(directory, error);
+    // remove_all() stops at an entry that another process has deleted first.
+    do
+        fs::remove_all(directory, error);
+    while (error == std::errc::no_such_file_or_directory);
     if (error) return failed("delete", error.value(), directory);
     return sync(parent_of(directory));
 }

@@ -65,6 +65,7 @@ Result<void> move_durably(const std::filesystem::path& from, const std::filesyst
 // group and others. Corrects what earlier releases made; what cannot be changed stays as it is.
 void keep_private(const std::filesystem::path& directory);
 
+// Deletes it with all that is below. It may be missing, and another process may delete it too.
 Result<void> remove_tree(const std::filesystem::path& directory);
 
 // Names in a directory, sorted; none when the directory is missing. Without lost+found, which the

@@ -56,7 +56,7 @@ Result<std::vector<Kept>> kept_in(const std::filesystem::path& folder,
 bool is_newer(const Kept& one, const Kept& other);
 
 // Deletes it. If a crash interrupts this, kept_in() no longer lists it, and finish_deletions()
-// deletes the rest.
+// deletes the rest. Both succeed when another process deletes the same data at the same time.
 Result<void> delete_kept(const std::filesystem::path& path);
 Result<void> finish_deletions(const std::filesystem::path& folder, const std::string& prefix = {});
 

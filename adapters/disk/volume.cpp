@@ -222,12 +222,16 @@ Result<std::vector<Kept>> free_space(const Volume& volume, Bytes wanted, const M
 Result<void> delete_all(const Volume& volume, const std::vector<fs::path>& folders) {
     auto all = kept_at(all_places(volume));
     if (!all) return tl::unexpected(all.error());
-    for (const fs::path& folder : folders)
-        if (std::none_of(all->begin(), all->end(),
-                         [&](const Kept& kept) { return kept.path == folder; }))
+    std::vector<fs::path> doomed;
+    for (const fs::path& folder : folders) {
+        if (std::any_of(all->begin(), all->end(),
+                        [&](const Kept& kept) { return kept.path == folder; }))
+            doomed.push_back(folder);
+        else if (present(folder))
             return refused("is not a set-aside folder; see quorate set-aside list",
                            folder.string());
-    for (const fs::path& folder : folders)
+    }
+    for (const fs::path& folder : doomed)
         if (auto removed = delete_kept(folder); !removed) return removed;
     return finish_deletions_at(all_places(volume));
 }

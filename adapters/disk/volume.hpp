@@ -86,8 +86,8 @@ Result<std::vector<Kept>> prune_set_aside(const Volume& volume, const Retention&
 // is free. Returns what was deleted.
 Result<std::vector<Kept>> make_room(const Volume& volume, Bytes wanted, const May& may);
 
-// Deletes these folders of kept_data(). Refused, before anything is deleted, if one of them is not
-// there.
+// Deletes these folders of kept_data(). One that is gone is skipped: the agent may have deleted it
+// since it was listed. Refused, before anything is deleted, if a path names anything else.
 Result<void> purge(const Volume& volume, const std::vector<std::filesystem::path>& folders);
 
 struct Upgrade {

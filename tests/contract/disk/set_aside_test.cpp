@@ -5,7 +5,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
+#include <functional>
+#include <future>
 
 #include "tests/contract/disk/files.hpp"
 #include "tests/contract/disk/real_etcd.hpp"
@@ -203,11 +206,77 @@ TEST_F(SetAsideTest, PurgeDeletesWhatIsNamedAndNothingWhenOneNameIsWrong) {
     const fs::path folder = volume_.root / "set-aside";
     const std::string first = set_aside_at(evening - hours(1));
     const std::string second = set_aside_at(evening);
-    EXPECT_FALSE(purge(volume_, {folder / first, volume_.root / "identity"}));
+    write_bytes(volume_.root / "notes", "x");
+    EXPECT_FALSE(purge(volume_, {folder / first, volume_.root / "notes"}));
     EXPECT_TRUE(there(first));
     ASSERT_TRUE(purge(volume_, {folder / first}));
     EXPECT_FALSE(there(first));
     EXPECT_TRUE(there(second));
+}
+
+TEST_F(SetAsideTest, PurgeAcceptsAFolderThatWasDeletedSinceItWasListed) {
+    const fs::path folder = volume_.root / "set-aside";
+    const std::string first = set_aside_at(evening - hours(1));
+    const std::string second = set_aside_at(evening);
+    ASSERT_THAT(prune({.age = Span{-1}, .bytes = {0}, .keep = 1}), ElementsAre(first));
+    fs::create_directory(volume_.root / "notes.deleting");
+    EXPECT_TRUE(purge(volume_, {folder / first, folder / second, volume_.root / "notes"}));
+    EXPECT_FALSE(there(second));
+    EXPECT_TRUE(fs::exists(volume_.root / "notes.deleting"));
+}
+
+// The agent and `quorate set-aside purge` work on one volume without a lock between them.
+struct TwoAtOnce : SetAsideTest {
+    using Work = std::function<Result<void>()>;
+
+    // Both must succeed, and all data must be gone. `other` is repeated while purge runs.
+    void purge_during(const Work& other) {
+        for (int round = 0; round < 10; ++round) {
+            folders_.clear();
+            for (int copy = 0; copy < 3; ++copy) {
+                for (int file = 0; file < 100; ++file)
+                    fs::create_directories(snap_of(volume_) / std::to_string(file) / "below");
+                folders_.push_back(volume_.root / "set-aside" / set_aside_at(evening));
+            }
+            std::atomic<bool> purging = true;
+            auto beside = std::async(std::launch::async, [&] {
+                Result<void> done;
+                while (done && purging)
+                    done = other();
+                return done;
+            });
+            const auto purged = purge(volume_, folders_);
+            purging = false;
+            const auto done = beside.get();
+            ASSERT_TRUE(purged) << purged.error().what;
+            ASSERT_TRUE(done) << done.error().what;
+            ASSERT_TRUE(fs::is_empty(volume_.root / "set-aside"));
+        }
+    }
+    static Result<void> succeeded(const Result<std::vector<Kept>>& result) {
+        if (!result) return tl::unexpected(result.error());
+        return {};
+    }
+
+    std::vector<fs::path> folders_;
+};
+
+TEST_F(TwoAtOnce, TheAgentFinishesInterruptedDeletions) {
+    const Retention all{.age = hours(1), .bytes = plenty, .keep = 5};
+    purge_during([&] { return succeeded(prune_set_aside(volume_, all, evening, always)); });
+}
+
+TEST_F(TwoAtOnce, TheAgentDeletesExpiredData) {
+    const Retention none{.age = Span{-1}, .bytes = {0}, .keep = 0};
+    purge_during([&] { return succeeded(prune_set_aside(volume_, none, evening, always)); });
+}
+
+TEST_F(TwoAtOnce, TheAgentMakesRoom) {
+    purge_during([&] { return succeeded(make_room(volume_, Bytes{UINT64_MAX}, always)); });
+}
+
+TEST_F(TwoAtOnce, ASecondPurge) {
+    purge_during([&] { return purge(volume_, folders_); });
 }
 
 // etcd's directory is a disk of its own, or a link to one.
