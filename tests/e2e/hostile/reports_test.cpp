@@ -3,7 +3,10 @@
 // start. No data is moved while no other member serves, and no acknowledged write is lost.
 #include <gtest/gtest.h>
 
+#include "adapters/journal/journal.hpp"
 #include "adapters/peer/client.hpp"
+#include "core/wire/entry.hpp"
+#include "core/wire/event.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
@@ -27,7 +30,23 @@ struct FalseReports : Lifecycle {
                                Ordinal{static_cast<std::uint32_t>(to)});
             const auto reply = agent.exchange(report, seconds(60));
             ASSERT_TRUE(reply) << reply.error().what;
+            // An agent replies before it writes the report to its journal. If it were killed in
+            // between, its next life would know nothing of the report.
+            cluster().await("the report in the journal", [&] { return has_written(to, report); });
         }
+    }
+
+    bool has_written(int ordinal, const PeerReport& report) {
+        const auto source = journal::open_read_only(cluster().volume(ordinal) / "journal");
+        bool found = false;
+        const auto look = [&](EventSeq, std::string_view bytes) {
+            const auto entry = std::get<wire::JournalEntryView>(wire::view_entry(bytes));
+            const auto event = std::get<Event>(wire::decode_event(entry.event));
+            const auto* seen = std::get_if<PeerReported>(&event.observation);
+            found = seen != nullptr && seen->report.boot == report.boot;
+            return !found;
+        };
+        return source && (*source)->for_each((*source)->first(), look) && found;
     }
 };
 
@@ -42,6 +61,7 @@ TEST_F(FalseReports, CostNothingWhileTheOthersServe) {
             return now != 0 && now != etcd;
         });
         cluster().await_steady(3);
+        EXPECT_TRUE(cluster().has_set_aside(replica, "behind-peers-memory"));
         EXPECT_TRUE(writer().goes_on());
     }
 }
