@@ -346,10 +346,11 @@ struct SharedStore : testing::Test {
         ASSERT_TRUE(std::holds_alternative<Revision>(
             cluster.serving_client()->put(key, "value", seconds(30))));
     }
+    // Without the files that are still being written.
     std::vector<std::string> names() const {
         std::vector<std::string> all;
         for (const auto& file : fs::directory_iterator(store))
-            all.push_back(file.path().filename());
+            if (file.path().extension() != ".part") all.push_back(file.path().filename());
         std::sort(all.begin(), all.end());
         return all;
     }
