@@ -14,13 +14,13 @@ struct Death : Lifecycle {
         EXPECT_EQ(cluster().member_ids(static_cast<int>(ids.size())), ids);
         EXPECT_TRUE(writer().goes_on());
     }
-    Cluster::Options patient() {
-        return {.replicas = 3, .policy = "parallel", .set = {"unresponsive_after=60s"}};
+    Cluster::Options impatient() {
+        return {.replicas = 3, .policy = "parallel", .set = {"unresponsive_after=10s"}};
     }
 };
 
 TEST_F(Death, AKilledEtcdIsStartedAgain) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     for (const int ordinal : {cluster().leader(), 0, 2}) {
         const pid_t before = cluster().etcd_pid(ordinal);
         cluster().kill_etcd(ordinal);
@@ -33,7 +33,7 @@ TEST_F(Death, AKilledEtcdIsStartedAgain) {
 }
 
 TEST_F(Death, AKilledAgentTakesItsEtcdWithItAndBothComeBack) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     const int ordinal = cluster().leader();
     const pid_t agent = cluster().agent_pid(ordinal);
     const pid_t etcd = cluster().etcd_pid(ordinal);
@@ -47,7 +47,7 @@ TEST_F(Death, AKilledAgentTakesItsEtcdWithItAndBothComeBack) {
 }
 
 TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     cluster().while_dead({0, 1, 2}, [] {});
     expect_same_members(ids);
     for (const int ordinal : {0, 1, 2})
@@ -55,7 +55,7 @@ TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
 }
 
 TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     for (const int ordinal : {2, 0}) {
         const pid_t before = cluster().agent_pid(ordinal);
         cluster().signal_agent(ordinal, SIGTERM);
@@ -69,7 +69,7 @@ TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
 
 // Its etcd moves leadership before it ends, so no election has to be awaited.
 TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     const int leader = cluster().leader();
     const auto leader_transfers = [&] {
         std::size_t times = 0;
@@ -92,7 +92,7 @@ TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
 
 // The agent cannot know if this is a restart or a removal. It asks for a while, then ends in order.
 TEST_F(Death, AnAgentThatCannotLearnWhatIsDesiredStopsAsForARestart) {
-    Cluster::Options options = patient();
+    Cluster::Options options;
     options.set.insert(options.set.end(), {"desired_wait=2s", "grace_period=1h"});
     const auto ids = form(options).member_ids(3);
     const auto desired = cluster().layout().desired();
@@ -109,14 +109,14 @@ TEST_F(Death, AnAgentThatCannotLearnWhatIsDesiredStopsAsForARestart) {
 }
 
 TEST_F(Death, SupervisorAndAllKilledThenUpAgain) {
-    const auto ids = form(patient()).member_ids(3);
+    const auto ids = form().member_ids(3);
     cluster().kill_everything();
     cluster().start();
     expect_same_members(ids);
 }
 
 TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {
-    form();
+    form(impatient());
     const int ordinal = cluster().leader();
     const std::string id = cluster().member_id(ordinal);
     const auto pids = cluster().processes_of(ordinal);
@@ -135,7 +135,7 @@ TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {
 }
 
 TEST_F(Death, AnEtcdThatStandsStillBeyondTheLimitIsReplacedByItsAgent) {
-    form();
+    form(impatient());
     const std::string id = cluster().member_id(1);
     ::kill(cluster().etcd_pid(1), SIGSTOP);
     cluster().await_replaced(1, id);

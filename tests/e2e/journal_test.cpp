@@ -46,19 +46,15 @@ struct Journals : Lifecycle {
         EXPECT_TRUE(cluster().set_aside(ordinal).empty());
         EXPECT_TRUE(writer().goes_on());
     }
-
-    Cluster::Options patient() {
-        return {.replicas = 3, .policy = "parallel", .set = {"unresponsive_after=60s"}};
-    }
 };
 
 TEST_F(Journals, ADeletedOneIsBegunAnew) {
-    form(patient());
+    form();
     heals_with_the_same_members(1, [&] { fs::remove_all(journal(1)); });
 }
 
 TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
-    form(patient());
+    form();
     const pid_t before = cluster().etcd_pid(1);
     cluster().kill_etcd(1);
     cluster().await("another etcd", [&] {
@@ -85,7 +81,7 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
 }
 
 TEST_F(Journals, OneDeletedUnderARunningAgentGoesOnAfterWhatItKnows) {
-    form(patient());
+    form();
     const pid_t agent = cluster().agent_pid(1);
     const pid_t etcd = cluster().etcd_pid(1);
     fs::remove_all(journal(1));
@@ -101,7 +97,7 @@ TEST_F(Journals, OneDeletedUnderARunningAgentGoesOnAfterWhatItKnows) {
 }
 
 TEST_F(Journals, ATornTailIsCut) {
-    form(patient());
+    form();
     heals_with_the_same_members(0, [&] {
         const fs::path log = log_of(journal(0));
         disk::cut(log, fs::file_size(log) - 7);
@@ -109,7 +105,7 @@ TEST_F(Journals, ATornTailIsCut) {
 }
 
 TEST_F(Journals, ADamagedOneIsSetAsideWithAReason) {
-    form(patient());
+    form();
     heals_with_the_same_members(0, [&] {
         const fs::path log = log_of(journal(0));
         disk::flip_bit(log, fs::file_size(log) / 2);
@@ -118,7 +114,7 @@ TEST_F(Journals, ADamagedOneIsSetAsideWithAReason) {
 }
 
 TEST_F(Journals, AnotherReplicasOneIsSetAside) {
-    form(patient());
+    form();
     heals_with_the_same_members(2, [&] {
         fs::remove_all(journal(2));
         disk::copy_volume(disk::Volume{journal(1)}, disk::Volume{journal(2)});
@@ -127,7 +123,7 @@ TEST_F(Journals, AnotherReplicasOneIsSetAside) {
 }
 
 TEST_F(Journals, AFlippedBitInAnExportedOneIsFoundAndLocated) {
-    form(patient());
+    form();
     const fs::path file = cluster().layout().root() / "exported";
     // As from a pod: through standard output.
     const Ran exported = run(
@@ -147,7 +143,7 @@ TEST_F(Journals, AnIdleClusterWritesAFewRecordsAMinute) {
     form({.replicas = 3,
           .policy = "parallel",
           .set = {"probe_period=500ms", "heartbeat_period=3s", "hash_check_period=6s",
-                  "high_water_period=6s", "unresponsive_after=60s"}});
+                  "high_water_period=6s"}});
     writer().stop();
     cluster().await_steady(3);
     const auto records = [&](int ordinal) {

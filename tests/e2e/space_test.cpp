@@ -15,8 +15,7 @@ struct Space : Lifecycle {
     Cluster::Options small_quota() {
         return {.replicas = 3,
                 .policy = "parallel",
-                .set = {"etcd_arguments=--quota-backend-bytes=16777216", "unresponsive_after=60s",
-                        "heartbeat_period=1s"}};
+                .set = {"etcd_arguments=--quota-backend-bytes=16777216", "heartbeat_period=1s"}};
     }
     bool alarm_stands() {
         const auto alarms = cluster().serving_client()->alarms(seconds(5));

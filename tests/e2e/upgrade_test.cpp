@@ -23,7 +23,6 @@ struct Upgrade : Lifecycle {
     }
 
     Cluster& form_with(const std::string& release, std::vector<std::string> set = {}) {
-        set.emplace_back("unresponsive_after=60s");
         return form({.replicas = 3, .policy = "parallel", .set = std::move(set), .etcd = release});
     }
     Ran upgrade(const std::string& release, std::vector<std::string> more = {}) {

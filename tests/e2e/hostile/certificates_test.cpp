@@ -71,7 +71,7 @@ struct Certificates : Lifecycle {
 };
 
 TEST_F(Certificates, AreReplacedWithTheirAuthorityWhileAClientWrites) {
-    form({.replicas = replicas, .policy = "parallel", .set = {"unresponsive_after=60s"}});
+    form({.replicas = replicas, .policy = "parallel", .set = {}});
     const auto ids = cluster().member_ids(replicas);
     const etcd::Tls first = copy("first");
 
