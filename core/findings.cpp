@@ -27,15 +27,6 @@ bool has(const std::vector<Ordinal>& replicas, Ordinal replica) {
     return std::find(replicas.begin(), replicas.end(), replica) != replicas.end();
 }
 
-// "replica 1", "replicas 0, 2"
-std::string named(std::vector<Ordinal> replicas) {
-    std::sort(replicas.begin(), replicas.end());
-    std::string text;
-    for (const Ordinal replica : replicas)
-        text += (text.empty() ? "" : ", ") + to_string(replica.value);
-    return (replicas.size() == 1 ? "replica " : "replicas ") + text;
-}
-
 MemberStatus last_answer(const Facts& facts, Ordinal replica) {
     const ProbeFact* probe = facts.probes.find(replica);
     return probe == nullptr ? MemberStatus{} : probe->status;
@@ -375,6 +366,14 @@ std::optional<Finding> of_quorum(const std::vector<Diagnosis>& all,
 }
 
 }  // namespace
+
+std::string named(std::vector<Ordinal> replicas) {
+    std::sort(replicas.begin(), replicas.end());
+    std::string text;
+    for (const Ordinal replica : replicas)
+        text += (text.empty() ? "" : ", ") + to_string(replica.value);
+    return (replicas.size() == 1 ? "replica " : "replicas ") + text;
+}
 
 Diagnosis diagnose(const State& state) {
     const Facts& facts = state.facts;

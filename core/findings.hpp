@@ -52,6 +52,9 @@ struct Diagnosis {
     std::optional<VoterVolumes> volumes = {};
 };
 
+// "replica 1", "replicas 0, 2"
+std::string named(std::vector<Ordinal> replicas);
+
 Diagnosis diagnose(const State& state);
 
 // What one agent can say without the others, ordered by topic.

@@ -133,9 +133,12 @@ std::string with_commands_for(const Prompt& prompt, const std::string& text) {
 }
 
 std::string headline_of(const Finding& finding) {
-    return (finding.replica ? "replica " + std::to_string(finding.replica->value) : "cluster") +
-           (finding.since == Instant{} ? "" : ", since " + utc_text(finding.since)) + ": " +
-           finding.what;
+    return headline_of(finding, finding.replica ? named({*finding.replica}) : "cluster");
+}
+
+std::string headline_of(const Finding& finding, const std::string& subject) {
+    return subject + (finding.since == Instant{} ? "" : ", since " + utc_text(finding.since)) +
+           ": " + finding.what;
 }
 
 std::string next_step_of(const Finding& finding, const Prompt& prompt) {

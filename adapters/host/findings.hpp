@@ -38,6 +38,7 @@ std::string with_commands_for(const Prompt& prompt, const std::string& text);
 
 // "replica 1, since 2026-11-21T07:46:57Z: etcd runs but does not answer"
 std::string headline_of(const Finding& finding);
+std::string headline_of(const Finding& finding, const std::string& subject);
 // The step, and the command that carries it out.
 std::string next_step_of(const Finding& finding, const Prompt& prompt);
 // All of it in one line.

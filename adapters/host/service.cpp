@@ -58,6 +58,7 @@ struct Service::Shared {
         StatusExtras now = extras;
         now.size_reached = size_reached;
         now.quota = quota_in_force(config.extra_arguments);
+        now.disk_stalls = stalled.has_value();
         if (stalled && first_unready(now.problems) == nullptr)
             now.problems.emplace_back(causes::disk_hangs(config)).since = clock::wall() - *stalled;
         for (auto it = recent.rbegin(); it != recent.rend() && !now.last_decision; ++it)

@@ -201,6 +201,7 @@ Json self_json(const State& state, const StatusExtras& extras) {
     json["etcd_failures"] = state.process.failures;
     json["problems"] = own_problems_json(extras.problems);
     json["denies_agent"] = std::ranges::any_of(extras.problems, &Problem::serves_clients);
+    json["disk_stalls"] = extras.disk_stalls;
     json["checked_us"] = extras.checked.us;
     json["set_aside"] = set_aside_json(extras.former_data);
     json["backup"] = backup_json(extras.backup);

@@ -31,9 +31,10 @@ struct StatusExtras {
     FormerData former_data = {};
     std::optional<BackupReport> backup = {};  // nullopt: no store is configured
     std::vector<Problem> problems = {};
-    Instant checked = {};   // Health::passed_at
-    bool is_stuck = false;  // the agent; the state is that of its last step
-    Bytes quota = {};       // quota_in_force
+    Instant checked = {};      // Health::passed_at
+    bool is_stuck = false;     // the agent; the state is that of its last step
+    bool disk_stalls = false;  // a write to etcd's disk has not ended in time
+    Bytes quota = {};          // quota_in_force
     std::optional<std::uint32_t> size_reached = {};  // the desired size that was last reached
 };
 

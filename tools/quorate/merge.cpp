@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/host/findings.hpp"
+#include "core/rules/quorum.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -126,6 +127,38 @@ std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
         }
     }
     return findings;
+}
+
+// Reads need no disk, so an idle cluster goes on serving them after it has lost the ability to
+// write. Nothing but the disks themselves shows that.
+void add_blocked_writes(std::vector<Finding>& findings, const Json& members) {
+    std::size_t voters = 0;
+    std::size_t writing = 0;
+    std::vector<Ordinal> stalled;
+    for (const Json& member : members) {
+        if (member["role"] != "voter") continue;
+        ++voters;
+        // An agent of an older release does not report this.
+        if (member.value("disk_stalls", false))
+            stalled.push_back({member["ordinal"].get<std::uint32_t>()});
+        else if (serves_clients(member) || member["raft_index"] != 0)
+            ++writing;
+    }
+    const auto is_outage = [](const Finding& one) {
+        return one.topic == Topic::outage || one.topic == Topic::quorum;
+    };
+    if (stalled.empty() || writing >= quorum(voters) || std::ranges::any_of(findings, is_outage))
+        return;
+    findings.insert(
+        std::ranges::find_if(findings,
+                             [](const Finding& one) { return one.topic > Topic::outage; }),
+        {Topic::outage,
+         {},
+         {},
+         "writes cannot complete: " + std::to_string(writing) + " of " + std::to_string(voters) +
+             " voters can write to disk, and a quorum needs " + std::to_string(quorum(voters)),
+         "keeps all data and waits for the disks",
+         "check the storage of " + named(stalled)});
 }
 
 Json problems_json(const std::vector<Finding>& findings) {
@@ -277,9 +310,9 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     // The file decides: an agent may not have read its last change yet.
     const Json desired = known.desired ? Json(*known.desired) : (*view)["desired"];
     const std::uint32_t number = desired.is_null() ? 0 : desired.get<std::uint32_t>();
-    const std::vector<Finding> findings =
-        findings_from(known, number, answers, any_serves(members));
+    std::vector<Finding> findings = findings_from(known, number, answers, any_serves(members));
     reconsider_rebuild(parked, findings);
+    add_blocked_writes(findings, members);
     const bool lost = std::any_of(answers.begin(), answers.end(), [](const Json& answer) {
         return answer["view"]["quorum_lost"] == true;
     });

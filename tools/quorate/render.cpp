@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <ctime>
 #include <nlohmann/json.hpp>
+#include <tuple>
 #include <vector>
 
 #include "adapters/base/utc_stamp.hpp"
@@ -70,6 +71,55 @@ bool is_among_problems(const Json& member, const std::string& trouble) {
     return false;
 }
 
+// Groups the problems that several replicas share. A group takes the place of its last problem,
+// because the output ends with the step to take first.
+std::vector<std::vector<Json>> by_cause(const Json& problems) {
+    const auto cause = [](const Json& problem) {
+        const Finding one = host::finding_in(problem);
+        return std::tuple(one.replica.has_value(), one.what, one.doing);
+    };
+    std::vector<std::vector<Json>> groups;
+    for (const Json& problem : problems) {
+        const auto same = std::ranges::find_if(groups, [&](const std::vector<Json>& group) {
+            return std::get<bool>(cause(problem)) && cause(group.front()) == cause(problem);
+        });
+        if (same == groups.end())
+            groups.emplace_back();
+        else
+            std::rotate(same, same + 1, groups.end());
+        groups.back().push_back(problem);
+    }
+    return groups;
+}
+
+// Gives the earliest time that is known.
+std::string shared_headline(const std::vector<Json>& alike) {
+    Finding first = host::finding_in(alike.front());
+    if (!first.replica) return host::headline_of(first);
+    std::vector<Ordinal> replicas;
+    for (const Json& problem : alike) {
+        const Finding one = host::finding_in(problem);
+        replicas.push_back(*one.replica);
+        if (one.since != Instant{} && (first.since == Instant{} || one.since < first.since))
+            first.since = one.since;
+    }
+    return host::headline_of(first, named(replicas));
+}
+
+std::string next_steps(const std::vector<Json>& alike) {
+    const auto step_of = [](const Json& problem) {
+        return problem.value("next_step", host::next_step_of(host::finding_in(problem), {}));
+    };
+    const std::string first = step_of(alike.front());
+    if (std::ranges::all_of(alike, [&](const Json& one) { return step_of(one) == first; }))
+        return first.empty() ? "" : "  next step: " + first + "\n";
+    std::string text;
+    for (const Json& one : alike)
+        if (const std::string step = step_of(one); !step.empty())
+            text += "  next step for replica " + text_in(one, "replica") + ": " + step + "\n";
+    return text;
+}
+
 }  // namespace
 
 void spell_steps(Json& problems, const std::string& statefulset, const std::string& flags) {
@@ -79,14 +129,13 @@ void spell_steps(Json& problems, const std::string& statefulset, const std::stri
 
 std::string render_problems(const Json& problems, Colour colour) {
     std::string text;
-    for (const Json& problem : problems) {
-        const Finding one = host::finding_in(problem);
+    for (const std::vector<Json>& alike : by_cause(problems)) {
+        const Finding one = host::finding_in(alike.front());
         text += "\n" +
-                painted(host::headline_of(one), one.topic == Topic::work ? "33" : "31", colour) +
+                painted(shared_headline(alike), one.topic == Topic::work ? "33" : "31", colour) +
                 "\n";
         if (!one.doing.empty()) text += "  Quorate: " + one.doing + "\n";
-        const std::string step = problem.value("next_step", host::next_step_of(one, {}));
-        if (!step.empty()) text += "  next step: " + step + "\n";
+        text += next_steps(alike);
     }
     return text;
 }

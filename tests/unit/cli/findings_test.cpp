@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "adapters/host/status.hpp"
 #include "core/rules/readiness.hpp"
@@ -23,6 +24,8 @@ struct Problems : testing::Test {
     std::vector<State> agents{test::state(0), test::state(1), test::state(2)};
     nlohmann::json causes = nlohmann::json::array();  // that agent 0 knows from outside its core
 
+    std::set<std::uint32_t> stalled;  // the replicas whose disks do not respond
+
     // As the cluster lifecycle leaves an agent that has reached no serving member for long.
     static void without_quorum(State& state, const std::vector<std::uint32_t>& survivors) {
         test::none_serves(state, minutes(1));
@@ -38,9 +41,12 @@ struct Problems : testing::Test {
             host::StatusExtras extras;
             for (const auto& [ordinal, probe] : state.facts.probes)
                 extras.latest[ordinal.value] = probe.status;
+            extras.disk_stalls = stalled.contains(state.facts.settings.self.value);
+            if (extras.disk_stalls)
+                extras.problems = {{.what = "no disk", .step = "mend it", .unready = "DiskHangs"}};
             reported.push_back(nlohmann::json::parse(host::status_json(state, extras)));
         }
-        reported[0]["self"]["problems"] = causes;
+        if (!causes.empty()) reported[0]["self"]["problems"] = causes;
         return merge({}, reported);
     }
 
@@ -128,6 +134,42 @@ TEST_F(Problems, LongWorkSaysHowFarItIs) {
     learner.index = LogIndex{9000};
     test::probe(agents[2], 2, learner);
     EXPECT_THAT(printed(), HasSubstr("applied index 7 of 9000"));
+}
+
+TEST_F(Problems, WritesAreBlockedOnceTooFewDisksRespond) {
+    stalled = {2};
+    EXPECT_THAT(printed(), Not(HasSubstr("writes")));
+    stalled = {0, 2};
+    EXPECT_THAT(printed(), HasSubstr("cluster: writes cannot complete: 1 of 3 voters can write to "
+                                     "disk, and a quorum needs 2\n"));
+    EXPECT_THAT(printed(), EndsWith("\nreplicas 0, 2: no disk\n  next step: mend it\n"));
+}
+
+TEST_F(Problems, AVoterThatIsDownCannotWriteEither) {
+    stalled = {0};
+    agents.pop_back();
+    EXPECT_THAT(printed(), Not(HasSubstr("writes"))) << "only its agent is away";
+    for (State& state : agents)
+        state.facts.probes[Ordinal{2}].status = {};
+    EXPECT_THAT(printed(), HasSubstr("writes cannot complete: 1 of 3"));
+}
+
+TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
+    nlohmann::json problems;
+    const auto add = [&](std::uint32_t replica, Span since, const char* what, const char* step) {
+        problems.push_back(host::finding_json(
+            {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", step}));
+    };
+    add(0, seconds(9), "shared", "restart 0");
+    add(1, Span{}, "alone", "look");
+    add(1, Span{}, "shared", "restart 1");
+    add(2, seconds(7), "shared", "restart 2");
+    EXPECT_EQ(render_problems(problems, Colour::none),
+              "\nreplica 1: alone\n  Quorate: waits\n  next step: look\n"
+              "\nreplicas 0, 1, 2, since 1970-01-01T00:00:07Z: shared\n  Quorate: waits\n"
+              "  next step for replica 0: restart 0\n"
+              "  next step for replica 1: restart 1\n"
+              "  next step for replica 2: restart 2\n");
 }
 
 TEST_F(Problems, CommandsAreSpelledForKubectl) {
