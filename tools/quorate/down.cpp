@@ -2,8 +2,11 @@
 
 #include <chrono>
 #include <iostream>
+#include <nlohmann/json.hpp>
 #include <thread>
 
+#include "core/findings.hpp"
+#include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
@@ -13,11 +16,30 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span margin = seconds(30);  // on top of the agents' grace period
+constexpr Span quiet_for = seconds(5);
 
 Span patience_of(const local::Layout& layout) {
     const auto setup = read_setup(layout.setup());
     const host::Choices choices = setup && *setup ? (*setup)->choices : host::Choices();
     return choices.grace_period + margin;
+}
+
+// An agent or an etcd whose disk hangs cannot even be killed.
+void print_what_remains(const local::Layout& layout) {
+    std::vector<Ordinal> running;
+    std::string causes;
+    for (const nlohmann::json& answer : ask_status(layout)) {
+        const Ordinal replica{answer["self"].value("ordinal", 0U)};
+        running.push_back(replica);
+        if (answer["self"].value("disk_stalls", false))
+            causes += "waiting: " + named({replica}) +
+                      " cannot stop, because its disk is not responding; check the storage of " +
+                      layout.replica(replica).string() + "\n";
+    }
+    if (causes.empty())
+        causes = "waiting: " + (running.empty() ? "quorate up" : named(running)) +
+                 (running.size() > 1 ? " have" : " has") + " not stopped yet\n";
+    std::cerr << causes << std::flush;
 }
 
 // `up` releases the lock when it and all its agents have ended.
@@ -42,6 +64,7 @@ Exit down(const std::string& dir) {
             return fail(Exit::failed, layout.up_lock().string() +
                                           ": quorate up cannot be stopped; does it belong to "
                                           "another user?");
+        if (!gone_in_time(layout, *pid, quiet_for)) print_what_remains(layout);
         if (!gone_in_time(layout, *pid, patience_of(layout)))
             return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
                                              ") has not exited; see " + layout.up_log().string());

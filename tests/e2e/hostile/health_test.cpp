@@ -320,6 +320,21 @@ TEST_P(FrozenDisk, IsNamedByTheFirstStatus) {
     EXPECT_NE(first["phase"], "steady");
     EXPECT_EQ(first["problems"].back()["replica"], 2) << first;
 }
+
+TEST_P(FrozenDisk, IsNamedWhileDownWaitsForIt) {
+    form_with_the_disk_at(GetParam());
+    stop_writing_and_settle(3);
+    ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
+    const fs::path said = scratch / "down.log";
+    test::Process down({quorate_binary(), "down", "--dir", root}, said);
+    cluster().await("down to name the disk", [&] {
+        return text_of(said).find("replica 2 cannot stop, because its disk") != std::string::npos;
+    });
+    ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
+    down.await_exit();
+    cluster().start();
+    cluster().await_steady(3);
+}
 INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("replica-2"));
 INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("replica-2/etcd"));
 
