@@ -61,6 +61,9 @@ bool survivor_is_unrecorded(const State& state) {
     const Facts& facts = state.facts;
     const ReplicaEntry* entry = own_entry(facts);
     if (entry == nullptr || entry->claim != VolumeClaim::holding || !facts.disk) return false;
+    // R09 would erase the position again at once: a learner is healthy also without a quorum.
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    if (own != nullptr && healthy(own->status)) return false;
     const auto surviving = surviving_position(facts);
     // If the volume was lost since, the record must not offer it for a rebuild.
     if (!surviving) return entry->surviving.has_value();
@@ -68,6 +71,9 @@ bool survivor_is_unrecorded(const State& state) {
 }
 bool survivor_cannot_be_recorded(const State& state) {
     return survivor_is_unrecorded(state) && !retry_is_due(state);
+}
+bool survivor_may_be_recorded(const State& state) {
+    return survivor_is_unrecorded(state) && retry_is_due(state);
 }
 
 // A replica whose member runs and has reached further than the best survivor in the record. Either
@@ -178,7 +184,6 @@ void write(const State& state, Turn<ClusterState>& turn, ClusterRecord record) {
     turn.commands.emplace_back(proposed(state, std::move(record)));
 }
 void record_survivor(const State& state, Turn<ClusterState>& turn) {
-    enter(state, turn);
     write(state, turn, with_survivor(state.facts));
 }
 void order_rebuild(const State& state, Turn<ClusterState>& turn) {
@@ -235,6 +240,7 @@ constexpr Rule<ClusterState> rules[] = {
     {C24,  parked,      rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
     {C20,  parked,      quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
     {wait, parked,      record_is_busy},
+    {C29,  parked,      survivor_may_be_recorded,        record_survivor, parked,      "this volume was examined late, or the record lacks its last log position; writes that position to the record"},
     {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or is lossless and needs no approval; writes the rebuild request to the record"},
     {wait, parked,      survivors_may_return},
     {C26,  parked,      notice_is_outdated,              park,            parked,      "the reason for waiting has changed"},

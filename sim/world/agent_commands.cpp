@@ -111,6 +111,9 @@ void Agent::start_command(const Command& command) {
     Span delay = world_.kernel.streams.between(self_, Purpose::command_delay, milliseconds(1),
                                                milliseconds(15));
     if (std::holds_alternative<RebuildEtcd>(command.body)) delay = seconds(2);
+    // An examination reads the whole log and the db.
+    if (std::holds_alternative<ExamineDisk>(command.body))
+        delay = delay + world_.cluster.medium(self_).slow * 16;
     if (lost && world_.kernel.streams.chance(self_, Purpose::outcome, 50)) {
         // The request is lost: it has no effect and gets no answer.
         next.kind = Kind::answer_overdue;

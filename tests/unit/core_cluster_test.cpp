@@ -171,6 +171,7 @@ constexpr Case recoveries[] = {
     {parked, the_ordered_survivor_is_scaled_away, "C28 -> parked"},
     {parked, a_rebuild_is_ordered, "C24 -> rebuilding"},
     {parked, a_member_serves, "C20 -> following"},
+    {parked, the_volume_is_unrecorded, "C29 WriteRecord -> parked"},
     {parked, a_rebuild_is_approved, "C22 WriteRecord -> parked"},
     {parked, nothing_changes, "C26 -> parked"},
 
@@ -194,6 +195,16 @@ TEST(Survivor, WritesToTheRecordHowFarItsVolumeReaches) {
     the_volume_is_unrecorded(state);
     const auto write = command_of<WriteRecord>(turn_cluster(state));
     EXPECT_EQ(state.facts.disk->last, write.record.replicas.find(Ordinal{0})->surviving);
+}
+
+TEST(Survivor, ThatIsARunningLearnerWritesNoPosition) {
+    State state = without_quorum();
+    the_volume_is_unrecorded(state);
+    MemberStatus& own = state.facts.probes[Ordinal{0}].status;
+    own.answers = own.learner = true;
+    EXPECT_EQ("C19 -> parked", moved(turn_cluster(state)));
+    state.cluster.phase = parked;
+    EXPECT_EQ("C26 -> parked", moved(turn_cluster(state)));
 }
 
 TEST(Survivor, TakesItsPositionBackWhenItsVolumeIsLost) {
@@ -258,6 +269,8 @@ TEST(Rebuild, OfACopyNeedsAnApprovalAndMakesItAClusterOfItsOwn) {
 TEST(Rebuild, NeedsTheVolumeThatTheRecordNames) {
     State state = only_member();
     state.facts.disk = DiskReport{};
+    EXPECT_EQ("C29 WriteRecord -> parked", moved(turn_cluster(state)));
+    state.facts.record = command_of<WriteRecord>(turn_cluster(state)).record;
     EXPECT_EQ("C26 -> parked", moved(turn_cluster(state)));
 }
 
