@@ -75,7 +75,10 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
     if (awaited.state == "quorum-lost") return status["quorum_lost"] == true;
     // One parked replica counts, although the cluster is only degraded.
     if (awaited.state == "parked") return !status["parked"].is_null();
-    if (awaited.state == "paused") return status["phase"] == "paused" && status["members"].empty();
+    // An agent that still runs, but does not answer, is among the problems.
+    if (awaited.state == "paused")
+        return status["phase"] == "paused" && status["members"].empty() &&
+               status["problems"].empty();
     return status["phase"] == awaited.state;
 }
 

@@ -8,6 +8,7 @@
 #include "core/findings.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/merge.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
 #include "tools/quorate/verbs.hpp"
@@ -31,7 +32,7 @@ void print_what_remains(const local::Layout& layout) {
     for (const nlohmann::json& answer : ask_status(layout)) {
         const Ordinal replica{answer["self"].value("ordinal", 0U)};
         running.push_back(replica);
-        if (answer["self"].value("disk_stalls", false))
+        if (disk_stalls(answer["self"]))
             causes += "waiting: " + named({replica}) +
                       " cannot stop, because its disk is not responding; check the storage of " +
                       layout.replica(replica).string() + "\n";

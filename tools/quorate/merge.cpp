@@ -138,8 +138,7 @@ void add_blocked_writes(std::vector<Finding>& findings, const Json& members) {
     for (const Json& member : members) {
         if (member["role"] != "voter") continue;
         ++voters;
-        // An agent of an older release does not report this.
-        if (member.value("disk_stalls", false))
+        if (disk_stalls(member))
             stalled.push_back({member["ordinal"].get<std::uint32_t>()});
         else if (serves_clients(member) || member["raft_index"] != 0)
             ++writing;
@@ -279,6 +278,26 @@ bool serves_quorate(const Json& member) {
 
 bool serves_clients(const Json& member) {
     return serves_quorate(member) || member.value("denies_agent", false);
+}
+
+// An agent of an older release does not report this.
+bool disk_stalls(const Json& member) { return member.value("disk_stalls", false); }
+
+bool quorum_depends_on(const Json& status, Ordinal replica) {
+    std::size_t voters = 0;
+    std::size_t others_ready = 0;
+    bool runs = false;
+    bool may_serve = false;
+    for (const Json& member : status["members"]) {
+        if (member["role"] != "voter") continue;
+        ++voters;
+        may_serve = may_serve || serves_clients(member) || disk_stalls(member);
+        if (member["ordinal"] == replica.value)
+            runs = member["etcd_pid"].is_number() || serves_quorate(member);
+        else if (member["ready"] == true)
+            ++others_ready;
+    }
+    return voters >= 3 && runs && may_serve && others_ready < quorum(voters);
 }
 
 std::optional<Ordinal> authority_in(const std::vector<Json>& answers) {

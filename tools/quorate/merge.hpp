@@ -33,5 +33,11 @@ nlohmann::json merge(const Known& known, const std::vector<nlohmann::json>& answ
 bool serves_clients(const nlohmann::json& member);
 // The same, and its authentication accepts the agents and this program.
 bool serves_quorate(const nlohmann::json& member);
+// A test write to its etcd's disk has not ended in time.
+bool disk_stalls(const nlohmann::json& member);
+
+// The cluster of this status serves, and may stop doing so without this replica's running etcd,
+// whether that is ready or not. False with fewer than three voters, where any restart does that.
+bool quorum_depends_on(const nlohmann::json& status, Ordinal replica);
 
 }  // namespace quorate::cli

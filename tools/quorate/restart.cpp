@@ -2,6 +2,7 @@
 
 #include <signal.h>
 
+#include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -11,6 +12,7 @@
 #include "adapters/process/pid_file.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/await.hpp"
+#include "tools/quorate/merge.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -70,9 +72,23 @@ Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Spa
     return await(layout, steady, timeout);
 }
 
-bool serves(const local::Layout& layout, Ordinal ordinal) {
-    const nlohmann::json answer = answer_of(layout, ordinal);
-    return answer.is_object() && answer["self"]["ready"] == true;
+Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
+                           Span timeout) {
+    const auto is_ready = [&](const nlohmann::json& member) {
+        return member["ordinal"] == ordinal.value && member["ready"] == true;
+    };
+    for (const Instant deadline = clock::since_boot() + timeout;;) {
+        const nlohmann::json status = cluster_status(layout);
+        if (std::ranges::any_of(status["members"], is_ready))
+            return await_safe_restart(layout, replicas, timeout);
+        if (!quorum_depends_on(status, ordinal)) return Exit::ok;
+        if (clock::since_boot() >= deadline)
+            return fail(Exit::timed_out,
+                        "replica " + std::to_string(ordinal.value) +
+                            " was not restarted: too few other replicas are ready to keep the "
+                            "quorum; see quorate status");
+        std::this_thread::sleep_for(look_period);
+    }
 }
 
 Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout) {

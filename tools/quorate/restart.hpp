@@ -19,11 +19,13 @@ struct Outcome {
 // this call: a disk that has just begun to hang still looks steady. Prints why if that fails.
 Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout);
 
+// The same for one replica. One that is not ready may be restarted at once, to repair it, unless
+// the quorum depends on its etcd.
+Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
+                           Span timeout);
+
 // Stops the agent, which moves leadership to another member and stops its etcd. `up` starts the
 // agent again, which then reads its settings again.
 Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout);
-
-// Whether the replica's own agent reports it as ready now.
-bool serves(const local::Layout& layout, Ordinal ordinal);
 
 }  // namespace quorate::cli

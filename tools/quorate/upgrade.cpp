@@ -79,14 +79,9 @@ Exit all(const Upgrade& upgrade, std::uint32_t replicas) {
     return written ? Exit::ok : fail(Exit::failed, written.error());
 }
 
-// A replica that does not serve may get its former etcd back, or another one, whatever the state of
-// the others is.
 Exit only(const Upgrade& upgrade, std::uint32_t replicas, Ordinal ordinal) {
-    if (serves(upgrade.layout, ordinal)) {
-        const Exit steady = await_safe_restart(upgrade.layout, replicas, upgrade.timeout);
-        if (steady != Exit::ok) return steady;
-    }
-    return one(upgrade, ordinal);
+    const Exit safe = await_safe_restart_of(upgrade.layout, replicas, ordinal, upgrade.timeout);
+    return safe == Exit::ok ? one(upgrade, ordinal) : safe;
 }
 
 Exit upgrade(const UpgradeArguments& arguments) {

@@ -154,6 +154,37 @@ TEST_F(Problems, AVoterThatIsDownCannotWriteEither) {
     EXPECT_THAT(printed(), HasSubstr("writes cannot complete: 1 of 3"));
 }
 
+TEST_F(Problems, TheQuorumMayDependOnAMemberThatIsNotReady) {
+    const auto depends_on = [&](std::uint32_t replica, bool etcd_runs) {
+        nlohmann::json status = merged();
+        if (etcd_runs) status["members"][replica]["etcd_pid"] = 4711;
+        return quorum_depends_on(status, Ordinal{replica});
+    };
+    stalled = {1};
+    EXPECT_FALSE(depends_on(1, true));
+    stalled = {1, 2};
+    EXPECT_TRUE(depends_on(1, true));
+    EXPECT_FALSE(depends_on(1, false));
+    stalled = {0, 1, 2};
+    EXPECT_TRUE(depends_on(1, true));
+    stalled = {};
+    for (State& state : agents)
+        test::none_serves(state, minutes(1));
+    EXPECT_FALSE(depends_on(1, true)) << "there is no quorum to lose";
+}
+
+TEST_F(Problems, TheQuorumMayDependOnAMemberWhoseAgentIsSilent) {
+    agents.pop_back();
+    EXPECT_FALSE(quorum_depends_on(merged(), Ordinal{2}));
+    stalled = {0};
+    EXPECT_TRUE(quorum_depends_on(merged(), Ordinal{2}));
+}
+
+TEST_F(Problems, AClusterIsNotPausedWhileASilentAgentRuns) {
+    EXPECT_TRUE(has_come({"paused", 0}, merge({.desired = 0}, {})));
+    EXPECT_FALSE(has_come({"paused", 0}, merge({.desired = 0, .agents = {Ordinal{1}}}, {})));
+}
+
 TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
     nlohmann::json problems;
     const auto add = [&](std::uint32_t replica, Span since, const char* what, const char* step) {
