@@ -13,7 +13,7 @@
 namespace quorate::host {
 namespace {
 
-bool ends_within(const std::future<int>& writing, Span span) {
+bool ends_within(const std::shared_future<int>& writing, Span span) {
     return writing.wait_for(std::chrono::microseconds(span.us)) == std::future_status::ready;
 }
 
@@ -27,14 +27,17 @@ int try_to_write(const std::filesystem::path& folder) {
 }
 
 std::optional<Span> DiskProbe::stalled_for(const std::filesystem::path& folder) {
-    const std::lock_guard guard(mutex_);
+    std::unique_lock guard(mutex_);
     const Instant now = clock::since_boot();
     if (!writing_.valid() || ends_within(writing_, Span{})) {
         began_ = now;
         writing_ = std::async(std::launch::async, try_to_write, folder);
     }
-    if (ends_within(writing_, began_ + patience - now)) return std::nullopt;
-    return clock::since_boot() - began_;
+    const std::shared_future<int> writing = writing_;
+    const Instant began = began_;
+    guard.unlock();  // requests that come together share the write instead of waiting in line
+    if (ends_within(writing, began + patience - now)) return std::nullopt;
+    return clock::since_boot() - began;
 }
 
 }  // namespace quorate::host

@@ -27,8 +27,8 @@ class DiskProbe {
 
   private:
     std::mutex mutex_;
-    Instant began_;             // since boot
-    std::future<int> writing_;  // its error is left to Health
+    Instant began_;                    // since boot
+    std::shared_future<int> writing_;  // its error is left to Health
 };
 
 }  // namespace quorate::host

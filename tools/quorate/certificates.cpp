@@ -99,7 +99,13 @@ class OnOneMachine final : public AuthorityPlace {
     Result<std::vector<Ordinal>> outdated(const std::vector<std::string>& trusted) override {
         std::vector<Ordinal> found;
         if (!runs()) return found;
-        for (const Json& answer : ask_status(layout_)) {
+        // The etcd of an agent that does not answer may still trust only the old authority.
+        const std::vector<Json> answers = ask_status(layout_, timeout_);
+        if (answers.size() < replicas())
+            return unavailable(
+                "an agent does not answer; repeat this command once the cluster is steady",
+                layout_.root());
+        for (const Json& answer : answers) {
             const Ordinal replica{answer["self"]["ordinal"].get<std::uint32_t>()};
             if (trusts_others(answer["self"], trusted)) found.push_back(replica);
         }

@@ -1,9 +1,12 @@
 #include "tools/quorate/member.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <thread>
 
 #include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
@@ -14,6 +17,8 @@
 #include "adapters/revisions/trailer.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/etcd_binary.hpp"
+#include "tools/quorate/agents.hpp"
+#include "tools/quorate/await.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 
@@ -23,8 +28,22 @@ namespace fs = std::filesystem;
 
 namespace {
 
-Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::json& status,
+constexpr Span stall_max = seconds(10);
+
+// A busy disk makes the only member unready for a moment, which is no reason to refuse a command.
+nlohmann::json after_a_stall(const local::Layout& layout, nlohmann::json status) {
+    const Instant deadline = clock::since_boot() + stall_max;
+    while (std::ranges::none_of(status["members"], serves_quorate) &&
+           std::ranges::any_of(status["members"], disk_stalls) && clock::since_boot() < deadline) {
+        std::this_thread::sleep_for(look_period);
+        status = cluster_status(layout);
+    }
+    return status;
+}
+
+Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::json& first_seen,
                                    bool leads) {
+    const nlohmann::json status = after_a_stall(layout, first_seen);
     const nlohmann::json* found = nullptr;
     for (const nlohmann::json& member : status["members"])
         if (serves_quorate(member) && (found == nullptr || (leads && member["leader"] == true)))

@@ -20,7 +20,8 @@ struct ServingMember {
     std::filesystem::path snapshot = {};   // then a plain one of it
 };
 
-// `status`: of the cluster. Refused: no member serves.
+// `status`: of the cluster; it is fetched again for up to 10 s if a stalled disk is all that keeps
+// a member from being ready. Refused: no member serves.
 // The first one that is ready.
 Result<ServingMember> serving_member(const local::Layout& layout, const nlohmann::json& status);
 // The leader, for one that writes much; a follower while there is none.

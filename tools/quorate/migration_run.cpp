@@ -275,9 +275,11 @@ void erase_unused_revision_key(const local::Layout& layout) {
 Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status) {
     auto member = serving_member(layout, status);
     if (!member) return member;
-    const auto keys = member->client->keys("", ask_deadline);
+    const auto keys = member->client->keys("", seconds(30));
     const auto* found = std::get_if<std::vector<std::string>>(&keys);
-    if (found != nullptr && found->empty()) return member;
+    if (found == nullptr)
+        return unavailable("etcd did not list its keys; see quorate status", layout.root());
+    if (found->empty()) return member;
     return refused(
         "already contains keys, which the migration would overwrite; use an empty cluster: quorate "
         "up --dir ANOTHER",
