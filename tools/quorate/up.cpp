@@ -419,8 +419,7 @@ Exit detached(const Plan& plan, const local::FileLock& lock) {
     return Exit::ok;
 }
 
-Exit attached(const Plan& plan, const local::FileLock& lock) {
-    note_pid(lock);
+Exit attached(const Plan& plan) {
     Live live(plan.layout);
     supervise(
         plan, [&](const std::string& line) { live.print_line(line); }, [] {});
@@ -467,6 +466,7 @@ Exit up(const UpArguments& arguments) {
         return fail(Exit::usage, made.error());
     const auto held = lock(layout);
     if (!held) return fail(Exit::usage, held.error());
+    note_pid(*held);  // at once: `down` would signal the pid of an earlier run
     if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
     PortClaims claims;
     if (auto free = check_all_ports(*planned, claims); !free) {
@@ -497,7 +497,7 @@ Exit up(const UpArguments& arguments) {
              std::to_string(replicas - 1) + "; an odd number is better");
     print_kept_settings(arguments, planned->setup.assigned);
     block_signals();
-    return arguments.detach ? detached(*planned, *held) : attached(*planned, *held);
+    return arguments.detach ? detached(*planned, *held) : attached(*planned);
 }
 
 }  // namespace
