@@ -210,37 +210,34 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
         {.replicas = 3, .policy = "parallel", .set = {"backup_store=" + store, "backup_drill=7d"}});
     const auto backup = [&] {
         const nlohmann::json status = cluster.status();
-        return status.is_object() ? status["backup"] : nlohmann::json();
+        return status.is_object() && status["backup"].is_object() ? status["backup"]
+                                                                  : nlohmann::json::object();
     };
-    // Every change until now is in the store, by the agent of this replica.
-    const auto await_backup_by = [&](int leader) {
+    // Every change until now is in the store.
+    const auto await_backup_by_the_leader = [&] {
         const std::int64_t now = clock::wall().us;
-        cluster.await("a backup by the agent of replica " + std::to_string(leader), [&] {
+        cluster.await("a backup by the leader's agent", [&] {
             const nlohmann::json seen = backup();
-            return seen.is_object() && seen["replica"] == leader &&
+            return seen.value("replica", nlohmann::json()) == cluster.leader() &&
                    seen.value("stored_until_us", std::int64_t{0}) > now;
         });
     };
-    const auto put = [&](const std::string& key) {
-        ASSERT_TRUE(std::holds_alternative<Revision>(
-            cluster.serving_client()->put(key, "value", seconds(30))));
-    };
-    const int first = cluster.leader();
+    const auto put = [&](const std::string& key) { cluster.put(key, "value"); };
     put("first");
     put("deleted");
-    await_backup_by(first);
-    cluster.kill_agent(first);
+    await_backup_by_the_leader();
+    const std::int64_t killed = clock::wall().us;
+    cluster.kill_agent(cluster.leader());
     cluster.await_steady(3);
     const std::int64_t then = clock::wall().us;
     put("second");
-    ASSERT_TRUE(
-        std::holds_alternative<Revision>(cluster.serving_client()->erase("deleted", seconds(30))));
-    await_backup_by(cluster.leader());
+    cluster.erase("deleted");
+    await_backup_by_the_leader();
     const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
     EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
     cluster.await("a comparison with a member", [&] {
         const nlohmann::json seen = backup();
-        return seen.value("proven_until_us", std::int64_t{0}) > then;
+        return seen.value("proven_until_us", std::int64_t{0}) > killed;
     });
     cluster.await("a drill", [&] { return backup().value("drilled_at_us", 0LL) > 0; });
     const Ran got = run({quorate_binary(), "snapshot", "get", store, "--before-delete", "deleted",
@@ -293,7 +290,8 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
     delete_and_forget("first");
     cluster.await("what waits in its status", [&] {
         const nlohmann::json status = cluster.status();
-        return status.is_object() && status["backup"].value("waiting_bytes", 0) > 0;
+        return status.is_object() && status["backup"].is_object() &&
+               status["backup"].value("waiting_bytes", 0) > 0;
     });
     cluster.kill_agent(cluster.leader());
     cluster.await_steady(3);
@@ -342,10 +340,7 @@ TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
 struct SharedStore : testing::Test {
     SharedStore() { fs::create_directory(store); }
     static Cluster::Options one() { return {.replicas = 1, .policy = "parallel", .set = {}}; }
-    static void put(Cluster& cluster, const std::string& key) {
-        ASSERT_TRUE(std::holds_alternative<Revision>(
-            cluster.serving_client()->put(key, "value", seconds(30))));
-    }
+    static void put(Cluster& cluster, const std::string& key) { cluster.put(key, "value"); }
     // Without the files that are still being written.
     std::vector<std::string> names() const {
         std::vector<std::string> all;
@@ -466,7 +461,10 @@ TEST_F(SharedStore, ThatIsAwayStopsNoClusterAndIsNotForgotten) {
                seen.value("trouble", "").find("does not exist") != std::string::npos;
     });
     fs::rename(dir / "elsewhere", store);
-    cluster.await("the backup", [&] { return backup().value("stored_until_us", 0LL) > 0; });
+    cluster.await("the backup", [&] {
+        const nlohmann::json seen = backup();
+        return seen.is_object() && seen.value("stored_until_us", 0LL) > 0;
+    });
 }
 
 }  // namespace

@@ -26,13 +26,10 @@ struct Damage : Lifecycle {
     }
     // Changes one value of replica `ordinal`, so that it differs from the other members'.
     void replaced_after_a_changed_value(int ordinal) {
-        const auto client = cluster().serving_client();
         const std::string value = "the bytes that are going to change";
-        ASSERT_TRUE(
-            std::holds_alternative<Revision>(client->put("to-be-changed", value, seconds(10))));
+        cluster().put("to-be-changed", value);
         const fs::path db = disk::db_of(cluster().disk(ordinal));
-        cluster().await("the value in the db",
-                        [&] { return text_of(db).find(value) != std::string::npos; });
+        cluster().await_committed(ordinal, "to-be-changed");
         replaced_after(ordinal, [&] {
             const std::string bytes = disk::bytes_of(db);
             for (std::size_t at = bytes.find(value); at != std::string::npos;

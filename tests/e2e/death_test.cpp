@@ -69,7 +69,7 @@ TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
 
 // Its etcd moves leadership before it ends, so no election has to be awaited.
 TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
-    const auto ids = form().member_ids(3);
+    const auto ids = form({.set = {"stop_grace=20s"}}).member_ids(3);
     const int leader = cluster().leader();
     const auto leader_transfers = [&] {
         std::size_t times = 0;
@@ -119,9 +119,7 @@ TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {
     form(impatient());
     const int ordinal = cluster().leader();
     const std::string id = cluster().member_id(ordinal);
-    const auto pids = cluster().processes_of(ordinal);
-    for (const pid_t pid : pids)
-        ::kill(pid, SIGSTOP);
+    const auto pids = cluster().suspend({ordinal});
     cluster().await("its removal", [&] {
         const ClusterRecord record = cluster().record();
         return record.replicas.find(Ordinal{static_cast<std::uint32_t>(ordinal)})

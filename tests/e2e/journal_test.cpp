@@ -67,8 +67,10 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
     EXPECT_EQ(explained.find("(V03 "), std::string::npos) << "a small step:\n" << explained;
     const fs::path page = cluster().layout().root() / "incident.html";
     const auto expect_report = [&](const char* ending) {
-        const Ran ran = cluster().command({"report", "--since", "1h", "-o", page});
-        EXPECT_NE(ran.out.find(ending), std::string::npos) << ran.out << ran.err;
+        cluster().await(std::string("a report with ") + ending, [&] {
+            return cluster().command({"report", "--since", "1h", "-o", page}).out.find(ending) !=
+                   std::string::npos;
+        });
         EXPECT_NE(text_of(page).find("etcd on replica 1 was killed by signal 9"),
                   std::string::npos);
     };

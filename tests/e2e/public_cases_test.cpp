@@ -24,10 +24,6 @@ struct PublicCases : testing::Test {
     static Cluster::Options one(std::vector<std::string> set = {}) {
         return {.replicas = 1, .policy = "parallel", .set = std::move(set)};
     }
-    static void put(Cluster& cluster, const std::string& key, const std::string& value) {
-        ASSERT_TRUE(std::holds_alternative<Revision>(
-            cluster.serving_client()->put(key, value, seconds(30))));
-    }
     static std::string get(Cluster& cluster, const std::string& key) {
         const auto answer = cluster.serving_client()->get(key, seconds(30));
         const auto* found = std::get_if<std::optional<std::string>>(&answer);
@@ -64,12 +60,12 @@ struct PublicCases : testing::Test {
 // k0sproject/k0s#7876: the restored member had the addresses of the machine that was backed up.
 TEST_F(PublicCases, K0s7876ARestoreElsewhereHasItsOwnAddresses) {
     Cluster first(one());
-    put(first, "a", "value");
+    first.put("a", "value");
     first.serving_client()->snapshot(plain, seconds(30));
     Cluster second(one());
     begin_from(second, plain);
     EXPECT_EQ(get(second, "a"), "value");
-    put(first, "a", "of the first");
+    first.put("a", "of the first");
     EXPECT_EQ(get(second, "a"), "value");
 }
 
@@ -86,7 +82,7 @@ TEST_F(PublicCases, K0s2358AFullDatabaseHasRoomAfterItsRestore) {
     ASSERT_TRUE(full);
     client->snapshot(plain, seconds(30));
     begin_from(cluster, plain);
-    put(cluster, "a", std::string(1U << 20, 'y'));
+    cluster.put("a", std::string(1U << 20, 'y'));
     const auto alarms = cluster.serving_client()->alarms(seconds(30));
     EXPECT_TRUE(std::get<std::vector<etcd::Alarm>>(alarms).empty());
 }
@@ -111,7 +107,7 @@ TEST_F(PublicCases, Rancher42472OnlyThePlannedContentIsRestored) {
     cluster.serving_client()->snapshot(plain, seconds(30));
     const Ran plan = cluster.command({"restore", "plan", plain, "--output", "json"});
     ASSERT_EQ(plan.status, 0) << plan.err;
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     fs::remove(plain);
     cluster.serving_client()->snapshot(plain, seconds(30));
     const std::string token = nlohmann::json::parse(plan.out)["token"];
@@ -139,14 +135,14 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
     fs::remove(cluster.layout().record());
     cluster.start();
     cluster.await_steady(1);
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     said("starting over with a new snapshot");
 }
 
 // k3s-io/k3s#8824: the running database was moved away before the source turned out to be cut off.
 TEST_F(PublicCases, K3s8824ASourceThatIsCutOffChangesNothing) {
     Cluster cluster(one());
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     cluster.serving_client()->snapshot(plain, seconds(30));
     fs::resize_file(plain, fs::file_size(plain) / 2);
     EXPECT_EQ(cluster.command({"restore", "plan", plain}).status, 2);
@@ -164,7 +160,7 @@ TEST_F(PublicCases, EtcdBackupRestore963AChangeMayBeLargerThanARequest) {
     Cluster cluster(one({"etcd_arguments=--max-request-bytes=33554432"}));
     auto follower = follow(cluster);
     const std::string large(12U << 20, 'x');
-    put(cluster, "large", large);
+    cluster.put("large", large);
     cluster.await("the change in the store", [&] {
         const Ran plan = cluster.command({"restore", "plan", store, "--output", "json"});
         return plan.status == 0 && nlohmann::json::parse(plan.out)["keys"] == 1;
@@ -177,7 +173,7 @@ TEST_F(PublicCases, EtcdBackupRestore963AChangeMayBeLargerThanARequest) {
 // gardener/etcd-backup-restore#1044: the name of a snapshot said another revision than it held.
 TEST_F(PublicCases, EtcdBackupRestore1044TheRevisionIsReadInTheFile) {
     Cluster cluster(one());
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     const fs::path named = dir / "Full-00000000-00999999-1700000000";
     cluster.serving_client()->snapshot(named, seconds(30));
     const Revision served = cluster.serving_client()->status(seconds(30)).revision;
@@ -190,7 +186,7 @@ TEST_F(PublicCases, EtcdBackupRestore1044TheRevisionIsReadInTheFile) {
 // was founded.
 TEST_F(PublicCases, Rancher42472WithoutItsSourceNoClusterIsFounded) {
     Cluster cluster(one());
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     fs::create_directory(store);
     ASSERT_EQ(cluster.command({"snapshot", "create", store}).status, 0);
     cluster.stop_all();
@@ -210,7 +206,7 @@ TEST_F(PublicCases, Rancher42472WithoutItsSourceNoClusterIsFounded) {
 // rancher/rancher#18599: a restore left its own source empty.
 TEST_F(PublicCases, Rancher18599TheSourceStaysAsItIs) {
     Cluster cluster(one());
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     // The database that a restore of the same cluster moves away.
     const fs::path own = cluster.volume(0) / "etcd" / "member" / "snap" / "db";
     cluster.serving_client()->snapshot(plain, seconds(30));
@@ -232,8 +228,8 @@ TEST_F(PublicCases, Rancher18599TheSourceStaysAsItIs) {
 // rancher-archives/rke#2559: the API server had another encryption key than the restored data.
 TEST_F(PublicCases, Rke2559ThePlanNamesTheEncryptionKeysOfTheData) {
     Cluster cluster(one());
-    put(cluster, "/registry/secrets/default/a", "k8s:enc:aescbc:v1:key-of-may:ciphertext");
-    put(cluster, "/bootstrap/0123456789ab", "certificates of k3s");
+    cluster.put("/registry/secrets/default/a", "k8s:enc:aescbc:v1:key-of-may:ciphertext");
+    cluster.put("/bootstrap/0123456789ab", "certificates of k3s");
     cluster.serving_client()->snapshot(plain, seconds(30));
     const Ran plan = cluster.command({"restore", "plan", plain});
     ASSERT_EQ(plan.status, 0) << plan.err;
@@ -247,7 +243,7 @@ TEST_F(PublicCases, Rke2559ThePlanNamesTheEncryptionKeysOfTheData) {
 TEST_F(PublicCases, Microk8s4259ASnapshotThatShrankIsReported) {
     Cluster cluster(one());
     for (int i = 0; i < 40; ++i)
-        put(cluster, std::to_string(i), "value");
+        cluster.put(std::to_string(i), "value");
     fs::create_directory(store);
     const Ran first = cluster.command({"snapshot", "create", store});
     ASSERT_EQ(first.status, 0) << first.err;
@@ -263,7 +259,7 @@ TEST_F(PublicCases, Microk8s4259ASnapshotThatShrankIsReported) {
 // siderolabs/omni#3300: the machine went down in the middle of the restore, which counted as done.
 TEST_F(PublicCases, Omni3300AnInterruptedRestoreIsNotDone) {
     Cluster cluster(one());
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     cluster.serving_client()->snapshot(plain, seconds(30));
     cluster.stop_all();
     fs::remove_all(cluster.volume(0));
@@ -292,7 +288,7 @@ TEST_F(PublicCases, Omni3300AnInterruptedRestoreIsNotDone) {
 // differed for ever.
 TEST_F(PublicCases, Kubernetes89595AllMembersHoldOneContent) {
     Cluster cluster({.replicas = 3, .policy = "parallel", .set = {}});
-    put(cluster, "a", "value");
+    cluster.put("a", "value");
     cluster.serving_client()->snapshot(plain, seconds(30));
     cluster.stop_all();
     for (const int lost : {0, 1, 2})
@@ -300,7 +296,7 @@ TEST_F(PublicCases, Kubernetes89595AllMembersHoldOneContent) {
     cluster.start({"--from", plain});
     cluster.await_steady(3);
     // etcd 3.4 gives no hash of the revision that it was compacted to.
-    put(cluster, "b", "value");
+    cluster.put("b", "value");
     const Revision at = cluster.serving_client()->status(seconds(30)).revision;
     std::set<std::uint32_t> hashes;
     for (const int replica : {0, 1, 2}) {
@@ -323,7 +319,7 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
         const std::string status = cluster.command({"status"}).out;
         return status.find("authentication rejects the agents") != std::string::npos;
     });
-    EXPECT_EQ(cluster.member(0)["ready"], true);
+    cluster.await("a ready member", [&] { return cluster.member(0)["ready"] == true; });
     const std::string as_root = "--user root:pw ";
     const Ran saved = etcdctl(cluster, as_root + "snapshot save " + plain.string());
     ASSERT_EQ(saved.status, 0) << saved.err;

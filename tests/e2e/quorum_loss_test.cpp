@@ -19,6 +19,13 @@ struct QuorumLoss : Lifecycle {
             for (const int ordinal : ordinals)
                 fs::remove_all(cluster().volume(ordinal));
         });
+        // A plan that is made before then has another token.
+        for (const int ordinal : ordinals)
+            cluster().await("the loss in the record", [&] {
+                const ClusterRecord record = cluster().record();
+                return record.replicas.find(Ordinal{static_cast<std::uint32_t>(ordinal)})->claim !=
+                       VolumeClaim::holding;
+            });
     }
 
     nlohmann::json plan() {
@@ -47,20 +54,19 @@ struct QuorumLoss : Lifecycle {
         EXPECT_EQ(applied.status, 0) << applied.err;
         cluster().await("the next epoch", [&] { return cluster().record().epoch == Epoch{2}; });
         cluster().await_steady(3);
-        const auto put = cluster().serving_client()->put("after", "the loss", seconds(10));
-        ASSERT_TRUE(std::holds_alternative<Revision>(put));
-        EXPECT_GT(std::get<Revision>(put), writer().newest());
+        EXPECT_GT(cluster().put("after", "the loss"), writer().newest());
     }
 };
 struct LongQuorumLoss : QuorumLoss {};  // only `tools/test --long`: as without replica 0
 
 TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
     form();
-    const Ran nothing_lost = cluster().command({"recover", "plan"});
+    Ran nothing_lost;
+    cluster().await("a refusal while the members serve", [&] {
+        nothing_lost = cluster().command({"recover", "plan"});
+        return nothing_lost.err.ends_with("quorum is not lost; there is nothing to recover\n");
+    });
     EXPECT_EQ(nothing_lost.err.rfind("quorate: replica ", 0), 0U) << nothing_lost.err;
-    EXPECT_NE(nothing_lost.err.find("quorum is not lost; there is nothing to recover\n"),
-              std::string::npos)
-        << nothing_lost.err;
     EXPECT_EQ(nothing_lost.err.find(".sock"), std::string::npos) << nothing_lost.err;
     stop_writing_and_settle(3);
     lose({1, 2});
@@ -103,8 +109,11 @@ TEST_F(QuorumLoss, NothingIsForcedWhileTheLostReplicaMayReturn) {
     });
     ASSERT_TRUE(locks[0] && locks[1]);
     cluster().await("parked");
-    const nlohmann::json last = cluster().status()["problems"].back();
-    EXPECT_EQ(last.value("step", "").rfind("start or reconnect replicas 1, 2", 0), 0U) << last;
+    cluster().await("a status that ends with the step", [&] {
+        const nlohmann::json problems = cluster().status()["problems"];
+        return !problems.empty() &&
+               problems.back().value("step", "").starts_with("start or reconnect replicas 1, 2");
+    });
     locks[0].reset();
     locks[1].reset();
     cluster().await_steady(3);

@@ -18,10 +18,7 @@ namespace fs = std::filesystem;
 
 class Restore : public Lifecycle {
   protected:
-    void put(const std::string& key, const std::string& value) {
-        const auto client = cluster().serving_client();
-        EXPECT_TRUE(std::holds_alternative<Revision>(client->put(key, value, seconds(30))));
-    }
+    void put(const std::string& key, const std::string& value) { cluster().put(key, value); }
     std::string get(const std::string& key) {
         const auto answer = cluster().serving_client()->get(key, seconds(30));
         const auto* found = std::get_if<std::optional<std::string>>(&answer);
@@ -40,8 +37,7 @@ class Restore : public Lifecycle {
     void change_objects() {
         put("/registry/pods/a", "now");
         put("/registry/example.com/widgets/d", "now");
-        EXPECT_TRUE(std::holds_alternative<Revision>(
-            cluster().serving_client()->erase("/registry/pods/b", seconds(30))));
+        cluster().erase("/registry/pods/b");
     }
     nlohmann::json plan() {
         const Ran ran = cluster().command({"restore", "plan", store, "--output", "json"});
@@ -122,6 +118,10 @@ TEST_F(Restore, ThatIsKilledCanBeGivenUpOrRepeated) {
     killed.kill();
     const nlohmann::json seen = cluster().status()["interrupted"];
     EXPECT_NE(seen["reached"].get<std::string>().find("paused"), std::string::npos) << seen;
+    cluster().await("the end of the agents", [&] {
+        return cluster().agent_pid(0) == 0 && cluster().agent_pid(1) == 0 &&
+               cluster().agent_pid(2) == 0;
+    });
     cluster().scale(3);
     cluster().await_steady(3);
     expect_today();

@@ -47,7 +47,7 @@ TEST_F(Scaling, ALearnerOfNoReplicaIsRemovedAndCostsNoReplicaItsData) {
 
 // With four votes, a quorum of the three that run bears no loss.
 TEST_F(Scaling, AVoterOfNoReplicaThatNeverStartsIsRemoved) {
-    form();
+    form({.set = {"unresponsive_after=10s"}});
     const std::filesystem::path tools = cluster().etcd().parent_path();
     const std::string add = ". " + cluster().layout().client_env().string() + "; " +
                             (tools / "etcdctl").string() +
@@ -106,12 +106,13 @@ TEST_F(LongScaling, FiveToOneInOneStep) {
 
 TEST_F(Scaling, TwoToOneInOneStepAlsoWhenTheOneThatGoesLeads) {
     form({.replicas = 2, .policy = "parallel", .set = {}});
-    const auto client = cluster().client(cluster().leader());
-    if (cluster().leader() == 0) {
-        const std::uint64_t heir = std::stoull(cluster().member_id(1), nullptr, 16);
-        client->move_leader(MemberId{heir}, seconds(10));
-        cluster().await("another leader", [&] { return cluster().leader() == 1; });
-    }
+    const MemberId heir{std::stoull(cluster().member_id(1), nullptr, 16)};
+    // Raft gives up a transfer that takes longer than an election timeout.
+    cluster().await("replica 1 to lead", [&] {
+        if (cluster().leader() == 1) return true;
+        cluster().client(0)->move_leader(heir, seconds(10));
+        return false;
+    });
     scale_and_await(1);
     expect_no_rebuild();
 }
@@ -163,7 +164,10 @@ TEST_F(Scaling, ZeroPausesAndNothingIsRemoved) {
 }
 
 TEST_F(Scaling, AStuckLearnerDoesNotBlockAnotherOne) {
-    form({.replicas = 3, .policy = "parallel", .set = {"learner_stuck_after=30s"}}, 5);
+    form({.replicas = 3,
+          .policy = "parallel",
+          .set = {"learner_stuck_after=30s", "unresponsive_after=30s"}},
+         5);
     cluster().scale(5);
     // Stops agent and etcd of the first replica that is listed as a learner. It is one for less
     // than a second.

@@ -84,9 +84,8 @@ struct SnapshotsOfOneRelease : Snapshots {};
 TEST_P(Snapshots, AreRestoredByEtcdsOwnTools) {
     form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
-    const auto client = cluster().serving_client();
     for (int i = 0; i < 50; ++i)
-        client->put("key" + std::to_string(i), "value" + std::to_string(i), seconds(10));
+        cluster().put("key" + std::to_string(i), "value" + std::to_string(i));
     const nlohmann::json made = create();
     ASSERT_TRUE(made.is_object());
     EXPECT_TRUE(made.contains("proof")) << made.dump(2);
@@ -171,8 +170,7 @@ INSTANTIATE_TEST_SUITE_P(Etcd, Snapshots, testing::Values("3.4", "3.5", "3.6", "
 TEST_P(SnapshotsOfOneRelease, BringBackAClusterThatLostAllItsVolumes) {
     form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(3);
-    EXPECT_TRUE(std::holds_alternative<Revision>(
-        cluster().serving_client()->put("kept", "value", seconds(10))));
+    cluster().put("kept", "value");
     const auto made = create()["revision"].get<std::int64_t>();
     EXPECT_EQ(up_from(store).status, 2) << "it is in use";
     cluster().stop_all();
@@ -205,9 +203,8 @@ TEST_P(SnapshotsOfOneRelease, AreFollowedByEveryChange) {
     });
     EXPECT_TRUE(writer().goes_on(200));
     writer().stop();
-    const auto client = cluster().serving_client();
-    EXPECT_TRUE(std::holds_alternative<Revision>(client->put("undone", "value", seconds(10))));
-    EXPECT_TRUE(std::holds_alternative<Revision>(client->erase("undone", seconds(10))));
+    cluster().put("undone", "value");
+    cluster().erase("undone");
     const auto plan = [&](const std::string& key) {
         return cluster().command({"restore", "plan", store, "--before-delete", key});
     };
@@ -280,13 +277,13 @@ TEST_P(SnapshotsOfOneRelease, AreTakenFromTheFilesOfAMemberThatDoesNotRun) {
     form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
     stop_writing_and_settle(3);
-    EXPECT_TRUE(std::holds_alternative<Revision>(
-        cluster().serving_client()->put("last", "value", seconds(10))));
+    const Revision last = cluster().put("last", "value");
     EXPECT_EQ(
         snapshot({"create", store, "--data", cluster().volume(1), "--etcd", cluster_etcd}).status,
         5)
         << "it runs";
-    const auto last = cluster().serving_client()->status(seconds(10)).revision;
+    cluster().await("the last write on replica 1",
+                    [&] { return cluster().client(1)->status(seconds(10)).revision >= last; });
     cluster().kill_everything();
     const Ran made = snapshot({"create", store, "--data", cluster().volume(1), "--etcd",
                                cluster_etcd, "--output", "json"});
@@ -305,8 +302,7 @@ TEST_P(SnapshotsOfOneRelease, AreEncryptedToPublicKeys) {
     if (run({"age", "--version"}).status != 0) GTEST_SKIP() << "age is not installed";
     form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
-    EXPECT_TRUE(std::holds_alternative<Revision>(
-        cluster().serving_client()->put("kept", secret(0), seconds(10))));
+    cluster().put("kept", secret(0));
     const std::string identity = dir / "key.txt";
     ASSERT_EQ(run({"age-keygen", "-o", identity}).status, 0);
     std::string key = run({"age-keygen", "-y", identity}).out;
@@ -364,8 +360,7 @@ TEST_P(SnapshotsOfOneRelease, AreKeptOnAVolumeOfAPod) {
     if (!test::Mount::possible()) GTEST_SKIP() << test::Mount::not_possible;
     form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
-    EXPECT_TRUE(std::holds_alternative<Revision>(
-        cluster().serving_client()->put("kept", "value", seconds(10))));
+    cluster().put("kept", "value");
     const test::Mount volume(dir / "backups", "size=50m");
     const std::string place = "container://" + (dir / "backups").string();
     const Ran outside = snapshot({"list", place});

@@ -134,7 +134,7 @@ std::optional<int> Process::reap(int options) {
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-bool alive(pid_t pid) {
+static bool has_thread_other_than(std::string_view states, pid_t pid) {
     // Every thread counts: the first one may be a zombie while others still end, and until then the
     // process holds its files and locks.
     std::error_code gone;
@@ -144,11 +144,14 @@ bool alive(pid_t pid) {
         const std::string stat = text_of(threads->path() / "stat");
         const std::size_t name_end = stat.rfind(')');
         if (name_end != std::string::npos && name_end + 2 < stat.size() &&
-            stat[name_end + 2] != 'Z' && stat[name_end + 2] != 'X')
+            states.find(stat[name_end + 2]) == std::string_view::npos)
             return true;
     }
     return false;
 }
+
+bool alive(pid_t pid) { return has_thread_other_than("ZX", pid); }
+bool stands_still(pid_t pid) { return !has_thread_other_than("TZX", pid); }
 
 std::vector<pid_t> processes_about(const std::string& text) {
     std::vector<pid_t> pids;

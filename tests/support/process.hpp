@@ -71,6 +71,8 @@ class Process {
 
 // Also for a process that is not a child of this program. A zombie has ended.
 bool alive(pid_t pid);
+// All its threads are stopped or have ended. A thread inside fsync delays the effect of SIGSTOP.
+bool stands_still(pid_t pid);
 
 // Every living process that has `text` in its command line, except this program.
 std::vector<pid_t> processes_about(const std::string& text);

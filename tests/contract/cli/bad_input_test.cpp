@@ -68,7 +68,8 @@ struct BadInput : testing::Test {
         words.insert(words.begin(), quorate_binary());
         up.start(words, root / "log");
         ASSERT_TRUE(eventually([&] {
-            return quorate({"status", "--dir", dir}).status == 0;
+            return quorate({"status", "--dir", dir}).status == 0 &&
+                   std::filesystem::exists(local::Layout(dir).agent_pid(Ordinal{0}));
         })) << text_of(root / "log");
     }
 

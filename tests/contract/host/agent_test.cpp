@@ -34,7 +34,7 @@ constexpr const char* writes_to_etcd =
     "trap 'put bye && echo stopped >> $OUT; exit 0' TERM\n"
     "trap 'echo HUP >> $OUT' HUP\n"
     "put hello || { echo refused >> $OUT; exit 1; }\n"
-    "echo started >> $OUT; echo $$ > $OUT.pid\n"
+    "echo $$ > $OUT.pid; echo started >> $OUT\n"
     "while :; do sleep 0.05; done\n";
 
 std::string page(std::uint16_t port, const std::string& path) {

@@ -14,15 +14,11 @@ namespace fs = std::filesystem;
 struct Copies : Lifecycle {
     // Everything holds still meanwhile, as for a snapshot of the volumes.
     void copy(const std::vector<fs::path>& from) {
-        const auto signal_all = [this](int signal) {
-            for (int i = 0; i < 3; ++i)
-                for (const pid_t pid : cluster().processes_of(i))
-                    ::kill(pid, signal);
-        };
-        signal_all(SIGSTOP);
+        const std::vector<pid_t> pids = cluster().suspend({0, 1, 2});
         for (const fs::path& directory : from)
             EXPECT_EQ(run({"cp", "-a", directory, copies.path()}).status, 0);
-        signal_all(SIGCONT);
+        for (const pid_t pid : pids)
+            ::kill(pid, SIGCONT);
     }
     Ran on_the_copy(const std::vector<std::string>& words) {
         std::vector<std::string> all{quorate_binary()};
@@ -31,16 +27,17 @@ struct Copies : Lifecycle {
         return run(all);
     }
 
+    // Until a rebuild is ordered, the cluster may heal by itself, or a replica may report late and
+    // change the token.
     void recover() {
-        nlohmann::json plan;
-        cluster().await("a plan", [&] {
+        cluster().await("a rebuild or a quorum", [&] {
             const Ran ran = cluster().command({"recover", "plan", "--output", "json"});
-            if (ran.status == 0) plan = nlohmann::json::parse(ran.out);
-            return ran.status == 0;
+            if (ran.status != 0) return cluster().status()["phase"] == "steady";
+            const auto plan = nlohmann::json::parse(ran.out);
+            return cluster()
+                       .command({"recover", "apply", "--token", plan["token"].get<std::string>()})
+                       .status == 0;
         });
-        const Ran applied =
-            cluster().command({"recover", "apply", "--token", plan["token"].get<std::string>()});
-        EXPECT_EQ(applied.status, 0) << applied.err;
     }
 
     TempDir copies;

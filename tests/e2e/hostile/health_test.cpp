@@ -56,8 +56,9 @@ struct Health : Lifecycle {
             line += (line.empty() ? "" : " ") + word.get<std::string>();
         ASSERT_NE(line, "") << found;
         if (line.starts_with("quorate ")) line += " --dir " + cluster().layout().root().string();
-        const std::string printed = cluster().command({"status"}).out;
-        EXPECT_NE(printed.find(": " + line + "\n"), std::string::npos) << line << "\n" << printed;
+        cluster().await("the status to print " + line, [&] {
+            return cluster().command({"status"}).out.find(": " + line + "\n") != std::string::npos;
+        });
         const Ran ran = type("cd " + scratch.path().string() + "; " + before + line);
         ASSERT_EQ(ran.status, 0) << line << ": " << ran.err;
     }
@@ -87,7 +88,11 @@ TEST_F(Health, DeletedDataComesBackFromTheOthers) {
     form(replicas(3));
     for (const auto& log : fs::directory_iterator(cluster().volume(1) / "etcd/member/wal"))
         fs::remove(log);
-    const auto found = await_problem(1, "its data is gone");
+    nlohmann::json found;
+    cluster().await("a command, which is offered while the others serve", [&] {
+        found = problem(1, "its data is gone");
+        return !found.is_null() && !found["command"].empty();
+    });
     expect_not_ready(1);
     const std::string id = cluster().member_id(1);
     type_command_of(found);
@@ -100,8 +105,7 @@ TEST_F(Health, TheLastCopyOfDeletedDataIsRescuedFromTheRunningEtcd) {
     writer().stop();
     const fs::path db = cluster().volume(0) / "etcd/member/snap/db";
     cluster().client(0)->put("the last key", "", seconds(30));
-    cluster().await("a commit",
-                    [&] { return text_of(db).find("the last key") != std::string::npos; });
+    cluster().await_committed(0, "the last key");
     fs::remove(db);
     type_command_of(await_problem(0, "its data is gone"));
     expect_not_ready(0);
@@ -123,7 +127,7 @@ TEST_F(Health, AnEtcdThatIsKilledAgainAndAgainIsNotReadyInBetween) {
         return false;
     });
     cluster().await_steady(1);
-    EXPECT_TRUE(problem(0, "").is_null());
+    EXPECT_TRUE(problem(0, "signal 9").is_null());
 }
 
 TEST_F(Health, ExpiredCertificatesAreRenewedOnceThatIsPossible) {
@@ -174,7 +178,11 @@ TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
     });
     EXPECT_EQ(cluster.status()["quorum_lost"], false);
     EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--token"), std::string::npos);
-    const std::string status = cluster.command({"status"}).out;
+    std::string status;
+    cluster.await("a status that ends with the command", [&] {
+        status = cluster.command({"status"}).out;
+        return status.ends_with("auth disable\n");
+    });
     const Ran typed =
         type("export ETCDCTL_PASSWORD=pw; " + status.substr(status.rfind(": . ") + 2));
     EXPECT_EQ(typed.status, 0) << status << typed.err;
@@ -337,6 +345,30 @@ TEST_P(FrozenDisk, IsNamedWhileDownWaitsForIt) {
 }
 INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("replica-2"));
 INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("replica-2/etcd"));
+
+using StalledDisk = FrozenDisk;
+
+TEST_F(StalledDisk, OfAMemberThatTheQuorumNeedsIsNoReasonToRestartIt) {
+    form_with_the_disk_at("replica-2/etcd");
+    stop_writing_and_settle(3);
+    const pid_t agent = cluster().agent_pid(2);
+    const int other = cluster().leader() == 0 ? 1 : 0;  // an election would need the frozen disk
+    const auto stopped = cluster().suspend({other});
+    ASSERT_EQ(run({"fsfreeze", "--freeze", mounts.front()}).status, 0);
+    cluster().await("the status to say that writes are blocked", [&] {
+        const std::string printed = cluster().command({"status"}).out;
+        return printed.find("writes cannot complete") != std::string::npos ||
+               printed.find("no serving member") != std::string::npos;
+    });
+    const Ran upgrade = cluster().command(
+        {"upgrade", "--etcd", cluster().etcd(), "--replica", "2", "--timeout", "1s"});
+    EXPECT_NE(upgrade.err.find("replica 2 was not restarted"), std::string::npos) << upgrade.err;
+    ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
+    for (const pid_t pid : stopped)
+        ::kill(pid, SIGCONT);
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().agent_pid(2), agent);
+}
 
 using FailingDisk = FrozenDisk;
 

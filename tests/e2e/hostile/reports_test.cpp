@@ -20,7 +20,6 @@ struct FalseReports : Lifecycle {
         PeerReport report;
         report.lineage = report.founded = record.lineage;
         report.boot = 4711;
-        report.sequence = 1;
         for (const auto& [ordinal, entry] : record.replicas)
             report.others[ordinal] = {
                 record.epoch, entry.member_id, entry.nonce, {Term{99}, LogIndex{1'000'000'000}}};
@@ -28,11 +27,13 @@ struct FalseReports : Lifecycle {
             peer::Client agent(cluster().peer_address(to),
                                {pki("ca.crt"), pki("agent-1.crt"), pki("agent-1.key")}, Ordinal{1},
                                Ordinal{static_cast<std::uint32_t>(to)});
-            const auto reply = agent.exchange(report, seconds(60));
-            ASSERT_TRUE(reply) << reply.error().what;
-            // An agent replies before it writes the report to its journal. If it were killed in
-            // between, its next life would know nothing of the report.
-            cluster().await("the report in the journal", [&] { return has_written(to, report); });
+            // A report of the real agent may end the session before this one is accepted. And an
+            // agent replies before it writes a report to its journal, so a kill could still lose
+            // it.
+            cluster().await("the report in the journal", [&] {
+                ++report.sequence;
+                return agent.exchange(report, seconds(60)) && has_written(to, report);
+            });
         }
     }
 
@@ -77,10 +78,9 @@ TEST_F(FalseReports, LeaveAllDataWhereItIsWhileNoMemberServes) {
     Ran made;
     cluster().await("a plan, once each replica had its time to report", [&] {
         made = cluster().command({"recover", "plan", "--output", "json"});
-        return made.status == 0;
+        return made.status == 0 && nlohmann::json::parse(made.out)["survivors"].size() == 3;
     });
     const auto plan = nlohmann::json::parse(made.out);
-    EXPECT_EQ(plan["survivors"].size(), 3U);
     const Ran applied =
         cluster().command({"recover", "apply", "--token", plan["token"].get<std::string>()});
     EXPECT_EQ(applied.status, 0) << applied.err;

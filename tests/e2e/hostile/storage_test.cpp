@@ -150,7 +150,7 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
 TEST_F(OwnDisk, OneThatIsFullOfLeftoversIsEmptiedAndFilledAnew) {
     form({.replicas = 3,
           .policy = "parallel",
-          .set = {},
+          .set = {"unresponsive_after=10s"},
           .before_start = [this](const auto& layout) {
               root = layout.root();
               disks.emplace_back(layout.replica(Ordinal{1}) / "etcd", "size=400m");

@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "adapters/etcd/tls.hpp"
+#include "adapters/local/file_lock.hpp"
 #include "adapters/peer/client.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "core/base/limits.hpp"
@@ -31,6 +32,11 @@ const std::vector<std::string> short_timings = {
     "agent_backoff_min=100ms", "agent_backoff_max=2s",
 };
 // clang-format on
+
+// For kill(2), a pid of 0 means the caller's own process group.
+void signal_if_running(pid_t pid, int signal) {
+    if (pid > 0) ::kill(pid, signal);
+}
 
 }  // namespace
 
@@ -107,6 +113,21 @@ void Cluster::scale(int replicas) {
     const Ran scaled = command({"scale", std::to_string(replicas)});
     if (scaled.status != 0) throw std::runtime_error("scale failed: " + scaled.err + picture());
     desired_ = replicas;
+}
+
+Revision Cluster::put(const std::string& key, const std::string& value) {
+    etcd::Answer<Revision> answer;
+    await("a write of " + key, [&] {
+        answer = serving_client()->put(key, value, seconds(30));
+        return std::holds_alternative<Revision>(answer);
+    });
+    return std::get<Revision>(answer);
+}
+
+void Cluster::erase(const std::string& key) {
+    await("the deletion of " + key, [&] {
+        return std::holds_alternative<Revision>(serving_client()->erase(key, seconds(30)));
+    });
 }
 
 // --- Queries -----------------------------------------------------------------------------------
@@ -246,6 +267,16 @@ void Cluster::await_replaced(int ordinal, const std::string& old_id) {
     });
 }
 
+void Cluster::await_committed(int ordinal, const std::string& key) {
+    // bbolt writes a commit's pages, syncs, and then writes the page that makes them valid. The
+    // pages of the next commit come after that.
+    const fs::path db = volume(ordinal) / "etcd/member/snap/db";
+    const std::string later = "later than " + key;
+    await(key + " in the db", [&] { return text_of(db).find(key) != std::string::npos; });
+    put(later, "");
+    await("a later commit", [&] { return text_of(db).find(later) != std::string::npos; });
+}
+
 std::string Cluster::picture() const {
     std::ostringstream text;
     const Ran now = command({"status", "--output", "json"});
@@ -263,9 +294,25 @@ std::string Cluster::picture() const {
 
 // --- Changes -----------------------------------------------------------------------------------
 
-void Cluster::kill_etcd(int ordinal) { ::kill(etcd_pid(ordinal), SIGKILL); }
-void Cluster::kill_agent(int ordinal) { ::kill(agent_pid(ordinal), SIGKILL); }
-void Cluster::signal_agent(int ordinal, int signal) { ::kill(agent_pid(ordinal), signal); }
+void Cluster::kill_etcd(int ordinal) { signal_if_running(etcd_pid(ordinal), SIGKILL); }
+void Cluster::kill_agent(int ordinal) { signal_agent(ordinal, SIGKILL); }
+void Cluster::signal_agent(int ordinal, int signal) {
+    signal_if_running(agent_pid(ordinal), signal);
+}
+
+std::vector<pid_t> Cluster::suspend(const std::vector<int>& ordinals) {
+    std::vector<pid_t> pids;
+    for (const int ordinal : ordinals)
+        for (const pid_t pid : processes_of(ordinal))
+            pids.push_back(pid);
+    const auto record = local::FileLock::wait(layout_.record().string() + ".lock");
+    const auto lease = local::FileLock::wait(layout_.lease().string() + ".lock");
+    if (!record || !lease) throw std::runtime_error("the cluster's files cannot be locked");
+    for (const pid_t pid : pids)
+        ::kill(pid, SIGSTOP);
+    await("their stop", [&] { return std::ranges::all_of(pids, stands_still); });
+    return pids;
+}
 
 std::vector<pid_t> Cluster::processes_of(int ordinal) const {
     // The agent comes first, because it would start etcd again after its death.

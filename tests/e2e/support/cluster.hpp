@@ -78,6 +78,8 @@ class Cluster {
     nlohmann::json await_parked();                      // returns replica, reason and next step
     // The replica is a member again, under another identity.
     void await_replaced(int ordinal, const std::string& old_id);
+    // The key, which was written before, is in the replica's db file also after a kill.
+    void await_committed(int ordinal, const std::string& key);
     std::string picture() const;  // status, decisions and log tails, for failures
     std::string said() const { return text_of(layout_.root() / "test-up.log"); }  // from `up`
 
@@ -87,10 +89,16 @@ class Cluster {
     void use_replicas(int replicas) { desired_ = replicas; }  // the same
     void stop_all();  // runs `quorate down`; returns when no process is left
     void scale(int replicas);
+    // Repeated until acknowledged, as by any client: etcd drops a write when its leader changes.
+    Revision put(const std::string& key, const std::string& value);
+    void erase(const std::string& key);
     void kill_everything();  // including `up`
     void kill_etcd(int ordinal);
     void kill_agent(int ordinal);  // with its etcd
     void signal_agent(int ordinal, int signal);
+    // Sends SIGSTOP to their agents and etcds at a moment when none holds a lock: other agents kill
+    // a stopped holder. Returns the processes.
+    std::vector<pid_t> suspend(const std::vector<int>& ordinals);
     // The replicas are killed, then changed, and only then started again by `up`.
     void while_dead(const std::vector<int>& ordinals, const std::function<void()>& change);
 
