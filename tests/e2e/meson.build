@@ -1,4 +1,5 @@
 shifted_clock = shared_library('shifted_clock', 'support/shifted_clock.cpp')
+shared_library('slow_syncs', 'support/slow_syncs.cpp')
 
 # A cluster, a client that writes, and helpers that change the cluster.
 e2e_support = static_library('e2e_support',
