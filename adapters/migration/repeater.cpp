@@ -5,7 +5,6 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
-#include "adapters/disk/proto_reader.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -58,13 +57,9 @@ Result<Repeater> Repeater::begin(Source& source, const std::filesystem::path& ba
     const auto newest = source.copy_and_show(base, [&](const disk::DbRecord& record) {
         if (record.bucket == "key") repeater.see(revisions::RecordKey(record.key), record.value);
         if (record.bucket != "lease") return;
-        disk::ProtoReader reader(record.value);  // etcd's leasepb.Lease
-        std::int64_t id = 0;
-        std::int64_t time = 0;
-        for (disk::ProtoField field; reader.next(field);)
-            (field.number == 1 ? id : time) = static_cast<std::int64_t>(field.value);
+        const auto [id, time] = revisions::granted_lease(record.value);
         Lease& lease = repeater.leases_[id];
-        lease.time = seconds(time);
+        lease.time = time;
         lease.renewed = now;
     });
     if (!newest) return tl::unexpected(newest.error());

@@ -35,7 +35,10 @@ Result<Survey> survey(const std::filesystem::path& copy) {
     found.size = std::filesystem::file_size(copy, error);
     std::set<std::string> too_large;
     auto walked = disk::walk_db(copy, [&](const disk::DbRecord& record) {
-        if (record.bucket == "lease") ++found.leases;
+        if (record.bucket == "lease") {
+            ++found.leases;
+            if (revisions::granted_lease(record.value).time < short_lease) ++found.short_leases;
+        }
         if (record.bucket != "key") return;
         const std::string_view key = revisions::user_key(record.value);
         if (!revisions::RecordKey(record.key).deletes && record.value.size() > request_max)

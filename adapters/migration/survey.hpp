@@ -9,13 +9,19 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/revisions/content.hpp"
+#include "core/base/instant.hpp"
 
 namespace quorate::migration {
+
+// An election or a slow write in the new etcd may take longer than such a lease has left. If it
+// expires there, the migration stops.
+inline constexpr Span short_lease = seconds(5);
 
 struct Survey {
     revisions::Content content;
     std::uint64_t size = 0;  // of the database, in bytes
     std::uint64_t leases = 0;
+    std::uint64_t short_leases = 0;  // those of them that last less than short_lease
     // Keys whose value etcd takes over and serves, but lets no client write again [etcd v3.6.11
     // server/embed/config.go DefaultMaxRequestBytes].
     std::vector<std::string> too_large;

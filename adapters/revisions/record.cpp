@@ -79,6 +79,16 @@ std::string new_record(std::string_view key, std::string_view value, std::int64_
         {.key = key, .value = value, .created = revision, .modified = revision, .version = 1});
 }
 
+GrantedLease granted_lease(std::string_view record) {
+    GrantedLease lease;
+    disk::ProtoReader reader(record);
+    for (disk::ProtoField field; reader.next(field);) {
+        if (field.number == 1) lease.id = static_cast<std::int64_t>(field.value);
+        if (field.number == 2) lease.time = seconds(static_cast<std::int64_t>(field.value));
+    }
+    return lease;
+}
+
 void put_varint(std::string& bytes, std::uint64_t number) {
     for (; number >= 128; number >>= 7)
         bytes += static_cast<char>(number | 128);

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "adapters/disk/bbolt.hpp"
+#include "core/base/instant.hpp"
 
 namespace quorate::revisions {
 
@@ -45,6 +46,13 @@ struct KeyValue {
 std::string record_of(const KeyValue& fields);
 // Of a key that was written once.
 std::string new_record(std::string_view key, std::string_view value, std::int64_t revision);
+
+// A record of bucket `lease`, which is etcd's leasepb.Lease.
+struct GrantedLease {
+    std::int64_t id = 0;
+    Span time;
+};
+GrantedLease granted_lease(std::string_view record);
 
 void put_varint(std::string& bytes, std::uint64_t number);  // in the encoding of protobuf
 

@@ -157,6 +157,9 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         {"writes stop",
          "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
     });
+    if (survey.short_leases > 0)
+        std::cout << "a client uses leases of less than " << host::to_text(migration::short_lease)
+                  << "; stop it first, or the migration may fail and must be repeated\n";
     for (const std::string& key : survey.too_large)
         std::cout << "this key exceeds etcd's request size limit; it can be read, but not changed: "
                   << key << "\n";
@@ -174,6 +177,7 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"revision", trial.survey.content.revision.value},
             {"bytes", trial.survey.size},
             {"leases", trial.survey.leases},
+            {"short_leases", trial.survey.short_leases},
             {"too_large", trial.survey.too_large},
             {"colliding", trial.names.alike},
             {"clients", trial.clients},

@@ -6,6 +6,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/migration/repeater.hpp"
+#include "adapters/migration/survey.hpp"
 #include "adapters/revisions/content.hpp"
 #include "tests/contract/migration/kine_table.hpp"
 #include "tests/support/etcd.hpp"
@@ -189,6 +190,15 @@ TEST_F(Follower, AValueThatIsTooLargeForARequestNeedsACopy) {
     ASSERT_TRUE(followed) << followed.error().what;
     EXPECT_FALSE(*followed);
     EXPECT_EQ(status().revision, Revision{2});
+}
+
+TEST_F(Follower, ThePlanCountsLeasesThatMayEndInTheNewEtcd) {
+    for (const int time_to_live : {2, 4, 5, 3600})
+        must(kine->run(insert("/leased/" + std::to_string(time_to_live), time_to_live)));
+    must(Repeater::begin(*source, dir / "copy"));
+    const Survey found = must(survey(dir / "copy"));
+    EXPECT_EQ(found.leases, 4U);
+    EXPECT_EQ(found.short_leases, 2U);
 }
 
 TEST_F(Follower, LeasesDoNotEndInTheNewEtcd) {
