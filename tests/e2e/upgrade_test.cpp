@@ -164,6 +164,19 @@ TEST_F(Upgrade, NewerDataIsNotStartedByAnOlderBinaryAndGoesOnWithItsOwn) {
     expect_all_run(etcd_3_6, ids);
 }
 
+TEST_F(Upgrade, ReplicasWithoutAQuorumAreRepairedOneAfterAnother) {
+    const auto ids = form_with(etcd_3_6).member_ids(3);
+    await_agreed("3.6");
+    swap_all(etcd_3_5);
+    await_parked();
+    const Ran first = upgrade(etcd_3_6, {"--replica", "0"});
+    EXPECT_EQ(first.status, 0) << first.err;
+    EXPECT_TRUE(has(first.out, "waits for a quorum")) << first.out;
+    for (const char* replica : {"1", "2"})
+        EXPECT_EQ(upgrade(etcd_3_6, {"--replica", replica}).status, 0) << replica;
+    expect_all_run(etcd_3_6, ids);
+}
+
 TEST_F(Upgrade, TheWayBackIsOpenWhileOneStillRunsTheOlder) {
     const auto ids = form_with(etcd_3_5).member_ids(3);
     ASSERT_EQ(upgrade(etcd_3_6, {"--replica", "2"}).status, 0);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
@@ -19,6 +20,8 @@ namespace {
 
 // An etcd that fails to start so often in a row will not start by itself.
 constexpr int failed_starts_max = 5;
+// An etcd that rejects its data or its arguments exits sooner.
+constexpr Span has_started_after = seconds(5);
 
 pid_t agent_of(const local::Layout& layout, Ordinal ordinal) {
     const auto agent = process::read_pid_file(layout.agent_pid(ordinal));
@@ -49,6 +52,34 @@ Outcome look(const local::Layout& layout, Ordinal ordinal, pid_t before) {
     return {Came::serves, {}};
 }
 
+bool some_serves(const nlohmann::json& status) {
+    return std::ranges::any_of(status["members"], serves_clients) ||
+           std::ranges::any_of(status["members"], disk_stalls);
+}
+
+// Without a quorum, a good etcd does not serve either. It only keeps running.
+class WaitForQuorum {
+  public:
+    explicit WaitForQuorum(const local::Layout& layout) : layout_(layout) {}
+
+    bool is_all_that_remains(Ordinal ordinal, pid_t agent_before) {
+        const nlohmann::json status = cluster_status(layout_);
+        nlohmann::json etcd;
+        for (const nlohmann::json& member : status["members"])
+            if (member["ordinal"] == ordinal.value && member["agent_pid"] != agent_before)
+                etcd = member["etcd_pid"];
+        const Instant now = clock::since_boot();
+        if (etcd.is_null() || etcd != etcd_ || some_serves(status)) since_ = now;
+        etcd_ = etcd;
+        return now >= since_ + has_started_after;
+    }
+
+  private:
+    const local::Layout& layout_;
+    nlohmann::json etcd_;  // its pid
+    Instant since_;        // since boot
+};
+
 }  // namespace
 
 Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout) {
@@ -74,12 +105,14 @@ Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Spa
 
 Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
                            Span timeout) {
-    const auto is_ready = [&](const nlohmann::json& member) {
-        return member["ordinal"] == ordinal.value && member["ready"] == true;
+    // Where authentication denies the agents, members serve although none is ready.
+    const auto serves = [&](const nlohmann::json& member) {
+        return member["ordinal"] == ordinal.value &&
+               (member["ready"] == true || member.value("denies_agent", false));
     };
     for (const Instant deadline = clock::since_boot() + timeout;;) {
         const nlohmann::json status = cluster_status(layout);
-        if (std::ranges::any_of(status["members"], is_ready))
+        if (std::ranges::any_of(status["members"], serves))
             return await_safe_restart(layout, replicas, timeout);
         if (!quorum_depends_on(status, ordinal)) return Exit::ok;
         if (clock::since_boot() >= deadline)
@@ -91,13 +124,17 @@ Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, 
     }
 }
 
-Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout) {
+Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout, Until until) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(timeout.us);
     const pid_t before = agent_of(layout, ordinal);
+    std::optional<WaitForQuorum> waiting;
+    if (until == Until::it_runs && !some_serves(cluster_status(layout))) waiting.emplace(layout);
     if (before > 1) ::kill(before, SIGTERM);
     for (;;) {
         Outcome outcome = look(layout, ordinal, before);
         if (outcome.came != Came::not_yet) return outcome;
+        if (waiting && waiting->is_all_that_remains(ordinal, before))
+            return {Came::awaits_quorum, "its etcd is running, but the cluster has no quorum"};
         if (std::chrono::steady_clock::now() >= deadline)
             return {Came::not_yet, "it is still not serving after " + host::to_text(timeout) +
                                        "; see quorate status and " +

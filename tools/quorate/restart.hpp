@@ -9,7 +9,7 @@
 
 namespace quorate::cli {
 
-enum class Came { serves, parked, not_yet };
+enum class Came { serves, awaits_quorum, parked, not_yet };
 struct Outcome {
     Came came = Came::not_yet;
     std::string why;  // when it does not serve: the reason
@@ -24,8 +24,13 @@ Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Spa
 Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
                            Span timeout);
 
+// What ends the wait for a restarted replica. `it_runs` also accepts Came::awaits_quorum: no member
+// served before or does now, and the new etcd has been running for some seconds.
+enum class Until { it_serves, it_runs };
+
 // Stops the agent, which moves leadership to another member and stops its etcd. `up` starts the
 // agent again, which then reads its settings again.
-Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout);
+Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout,
+                Until until = Until::it_serves);
 
 }  // namespace quorate::cli

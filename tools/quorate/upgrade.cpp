@@ -37,7 +37,7 @@ Result<void> set_etcd(const local::Layout& layout, const std::function<void(Setu
     return write_setup(layout.setup(), **setup);
 }
 
-Exit one(const Upgrade& upgrade, Ordinal ordinal) {
+Exit one(const Upgrade& upgrade, Ordinal ordinal, Until until) {
     const std::string name = "replica " + std::to_string(ordinal.value);
     auto setup = read_setup(upgrade.layout.setup());
     if (!setup || !*setup)
@@ -49,9 +49,16 @@ Exit one(const Upgrade& upgrade, Ordinal ordinal) {
     if (auto written = runs(upgrade.etcd.path); !written)
         return fail(Exit::failed, written.error());
     std::cout << "restarting " << name << std::endl;
-    const Outcome outcome = restart(upgrade.layout, ordinal, upgrade.timeout);
+    const Outcome outcome = restart(upgrade.layout, ordinal, upgrade.timeout, until);
     if (outcome.came == Came::serves) {
         std::cout << name << " is serving with etcd " << to_text(upgrade.etcd.version) << std::endl;
+        return Exit::ok;
+    }
+    // The quorum may need several repaired replicas, so this one keeps its new etcd.
+    if (outcome.came == Came::awaits_quorum) {
+        std::cout << name << " is running etcd " << to_text(upgrade.etcd.version)
+                  << " and waits for a quorum; repair the other replicas: see quorate status"
+                  << std::endl;
         return Exit::ok;
     }
     if (auto written = runs(former); !written) return fail(Exit::failed, written.error());
@@ -70,7 +77,8 @@ Exit all(const Upgrade& upgrade, std::uint32_t replicas) {
     for (std::uint32_t i = replicas; i-- > 0;) {
         const Exit steady = await_safe_restart(upgrade.layout, replicas, upgrade.timeout);
         if (steady != Exit::ok) return steady;
-        if (const Exit done = one(upgrade, Ordinal{i}); done != Exit::ok) return done;
+        if (const Exit done = one(upgrade, Ordinal{i}, Until::it_serves); done != Exit::ok)
+            return done;
     }
     const auto written = set_etcd(upgrade.layout, [&](Setup& setup) {
         setup.etcd = upgrade.etcd.path;
@@ -81,7 +89,8 @@ Exit all(const Upgrade& upgrade, std::uint32_t replicas) {
 
 Exit only(const Upgrade& upgrade, std::uint32_t replicas, Ordinal ordinal) {
     const Exit safe = await_safe_restart_of(upgrade.layout, replicas, ordinal, upgrade.timeout);
-    return safe == Exit::ok ? one(upgrade, ordinal) : safe;
+    if (safe != Exit::ok) return safe;
+    return one(upgrade, ordinal, replicas > 1 ? Until::it_runs : Until::it_serves);
 }
 
 Exit upgrade(const UpgradeArguments& arguments) {
@@ -106,6 +115,8 @@ Exit upgrade(const UpgradeArguments& arguments) {
         return fail(Exit::usage, "--replica: " + std::to_string(*arguments.replica) +
                                      " is out of range; the desired replica count is " +
                                      std::to_string(replicas));
+    if (replicas == 1 || replicas == 2)
+        warn("with fewer than 3 replicas, the cluster does not serve while a replica restarts");
     const Upgrade upgrade{layout, *etcd, *timeout};
     return arguments.replica ? only(upgrade, replicas, Ordinal{*arguments.replica})
                              : all(upgrade, replicas);

@@ -189,6 +189,26 @@ TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
     cluster.await_steady(2);
 }
 
+TEST(HealthWithoutTls, AMemberThatDeniesItsAgentIsNotTakenForOneThatIsDown) {
+    if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.6 is not built here";
+    Cluster cluster({.replicas = 1, .set = {}, .etcd = "3.6", .run_by = [](Cluster::Words up) {
+                         up.emplace_back("--no-tls");
+                         return up;
+                     }});
+    const Ran enabled = type(". " + cluster.layout().client_env().string() +
+                             "; etcdctl user add root:pw && etcdctl user grant-role root root && "
+                             "etcdctl auth enable");
+    ASSERT_EQ(enabled.status, 0) << enabled.err;
+    cluster.await("a member that serves and is not ready", [&] {
+        const nlohmann::json member = cluster.member(0);
+        return member.is_object() && member["denies_agent"] == true && member["ready"] == false;
+    });
+    const Ran upgrade =
+        cluster.command({"upgrade", "--etcd", cluster.etcd(), "--replica", "0", "--timeout", "1s"});
+    EXPECT_NE(upgrade.status, 0);
+    EXPECT_EQ(upgrade.out, "") << "nothing is restarted";
+}
+
 TEST_F(Health, TheOnlyMemberIsNotRebuiltWhileItsEtcdIsSilent) {
     form(replicas(1));
     const pid_t etcd = cluster().etcd_pid(0);
