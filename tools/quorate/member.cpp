@@ -35,7 +35,7 @@ nlohmann::json after_a_stall(const local::Layout& layout, nlohmann::json status)
     const Instant deadline = clock::since_boot() + stall_max;
     while (std::ranges::none_of(status["members"], serves_quorate) &&
            std::ranges::any_of(status["members"], disk_stalls) && clock::since_boot() < deadline) {
-        std::this_thread::sleep_for(look_period);
+        std::this_thread::sleep_for(look_period);  // agents send no events
         status = cluster_status(layout);
     }
     return status;

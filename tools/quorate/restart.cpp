@@ -120,7 +120,7 @@ Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, 
                         "replica " + std::to_string(ordinal.value) +
                             " was not restarted: too few other replicas are ready to keep the "
                             "quorum; see quorate status");
-        std::this_thread::sleep_for(look_period);
+        std::this_thread::sleep_for(look_period);  // agents send no events
     }
 }
 

@@ -160,16 +160,24 @@ TEST_F(Health, AuthenticationGetsTheUserOfTheAgents) {
     cluster().await_steady(2);
 }
 
-// From 3.6 on etcd then denies the agent even its status.
-TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
-    Cluster cluster({.replicas = 2, .set = {}, .run_by = [](Cluster::Words up) {
-                         up.emplace_back("--no-tls");
-                         return up;
-                     }});
+Cluster::Options without_tls(int replicas, const std::string& release = {}) {
+    return {.replicas = replicas, .set = {}, .etcd = release, .run_by = [](Cluster::Words up) {
+                up.emplace_back("--no-tls");
+                return up;
+            }};
+}
+
+void enable_authentication(const Cluster& cluster) {
     const Ran enabled = type(". " + cluster.layout().client_env().string() +
                              "; etcdctl user add root:pw && etcdctl user grant-role root root && "
                              "etcdctl auth enable");
     ASSERT_EQ(enabled.status, 0) << enabled.err;
+}
+
+// From 3.6 on etcd then denies the agent even its status.
+TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
+    Cluster cluster(without_tls(2));
+    ASSERT_NO_FATAL_FAILURE(enable_authentication(cluster));
     cluster.await("agents that are ready, or have given up", [&] {
         return cluster.member(0)["denies_agent"] == true &&
                cluster.member(1)["denies_agent"] == true &&
@@ -190,15 +198,10 @@ TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
 }
 
 TEST(HealthWithoutTls, AMemberThatDeniesItsAgentIsNotTakenForOneThatIsDown) {
-    if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.6 is not built here";
-    Cluster cluster({.replicas = 1, .set = {}, .etcd = "3.6", .run_by = [](Cluster::Words up) {
-                         up.emplace_back("--no-tls");
-                         return up;
-                     }});
-    const Ran enabled = type(". " + cluster.layout().client_env().string() +
-                             "; etcdctl user add root:pw && etcdctl user grant-role root root && "
-                             "etcdctl auth enable");
-    ASSERT_EQ(enabled.status, 0) << enabled.err;
+    if (etcd_release("3.6") == nullptr)
+        GTEST_SKIP() << "needs etcd 3.6: tools/etcd-versions builds it";
+    Cluster cluster(without_tls(1, "3.6"));
+    ASSERT_NO_FATAL_FAILURE(enable_authentication(cluster));
     cluster.await("a member that serves and is not ready", [&] {
         const nlohmann::json member = cluster.member(0);
         return member.is_object() && member["denies_agent"] == true && member["ready"] == false;

@@ -14,7 +14,7 @@ int slowly(long call, int descriptor) {
     static const char* const most = std::getenv("QUORATE_SLOW_SYNC_MS");
     thread_local std::minstd_rand random(std::random_device{}());
     std::uniform_int_distribution<long> delay(0, most == nullptr ? 0 : std::labs(std::atol(most)));
-    std::this_thread::sleep_for(std::chrono::milliseconds(delay(random)));
+    std::this_thread::sleep_for(std::chrono::milliseconds(delay(random)));  // the slow disk
     return static_cast<int>(::syscall(call, descriptor));
 }
 
