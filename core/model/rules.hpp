@@ -53,8 +53,10 @@ enum class RuleId : std::uint16_t {
     X01 = 1301, X02, X03, X04, X05, X06, X07, X08, X09, X10, X11, X12, X13, X14, X15, X16, X17, X18,
     X19, X20, X21, X22, X23, X24, X25, X26, X27, X28, X29, X30, X31, X32, X33, X34, X35, X36, X37,
     X38, X39, X40, X41, X42, X43, X44, X45, X46, X47, X48, X49, X50,
-    // backup: which agent backs up the cluster (core/lifecycles/backup.cpp)
-    Q01 = 1401, Q02, Q03, Q04, Q05, Q06, Q07, Q08, Q09, Q10,
+    // backup: which agent backs up the cluster, and how (core/lifecycles/backup.cpp)
+    Q01 = 1401, Q02, Q03, Q04, Q05, Q06, Q07, Q08, Q09, Q10, Q11, Q12, Q13, Q14, Q15, Q16, Q17, Q18,
+    Q19, Q20, Q21, Q22, Q23, Q24, Q25, Q26, Q27, Q28, Q29, Q30, Q31, Q32, Q33, Q34, Q35, Q36, Q37,
+    Q38, Q39, Q40, Q41, Q42, Q43, Q44, Q45, Q46, Q47, Q48, Q49, Q50,
     // migration: another store moves into etcd (core/lifecycles/migration.cpp)
     G01 = 1501, G02, G03, G04, G05, G06, G07, G08, G09, G10, G11, G12, G13, G14, G15, G16, G17, G18,
     G19, G20, G21, G22, G23, G24, G25, G26, G27, G28, G29, G30,
