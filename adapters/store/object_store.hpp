@@ -15,6 +15,10 @@ namespace quorate::store {
 // Takes bytes in order. A failure ends the call that gives them.
 using Sink = std::function<Result<void>(std::string_view bytes)>;
 
+// A larger object goes to a server in parts of this size, so that memory stays small. S3 takes at
+// most 10,000 parts, and each but the last must have at least 5 MiB.
+inline constexpr std::size_t upload_part_size = std::size_t{8} << 20;
+
 // Without finish() nothing is left in the store.
 class Upload {
   public:
@@ -36,6 +40,15 @@ class ObjectStore {
     virtual Result<std::vector<Object>> objects() = 0;
     // Refused: there is no such object.
     virtual Result<void> read(const std::string& name, const Sink& to) = 0;
+    // The same without the first `offset` bytes, as a download that resumes asks for it. `offset`
+    // is less than the size. By default the whole object is read and these bytes are dropped.
+    virtual Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) {
+        return read(name, [&](std::string_view bytes) {
+            const std::size_t skipped = offset < bytes.size() ? offset : bytes.size();
+            offset -= skipped;
+            return to(bytes.substr(skipped));
+        });
+    }
     // Refused: there is one already. It is never replaced.
     virtual Result<std::unique_ptr<Upload>> create(const std::string& name) = 0;
     virtual Result<void> remove(const std::string& name) = 0;
@@ -44,9 +57,17 @@ class ObjectStore {
 // A directory of the pod where this runs, as in vCluster.
 inline constexpr std::string_view in_pod = "container://";
 
-// `url`: file:///path, a path, s3://bucket/prefix, oci://registry/repository, or
-// container:///path. Refused: the directory does not exist, because a disk for backups may not be
-// mounted; or there is no key for S3 (s3_access.hpp).
+// Any storage that the program rclone knows.
+inline constexpr std::string_view through_rclone = "rclone:";
+
+// Whether `place` names a store by its kind, as s3://bucket and rclone:remote:path do. Anything
+// else is a path.
+bool is_url(std::string_view place);
+
+// `url`: file:///path, a path, s3://bucket/prefix, oci://registry/repository, rclone:REMOTE:path
+// or container:///path. Refused: the URL has a user part or parameters, so one that is accepted
+// has no secret and may be printed; the directory does not exist, because a disk for backups may
+// not be mounted; or there are no credentials for S3.
 Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url);
 
 }  // namespace quorate::store

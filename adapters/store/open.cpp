@@ -1,14 +1,25 @@
+#include "adapters/base/url.hpp"
 #include "adapters/store/places.hpp"
 
 namespace quorate::store {
 
+bool is_url(std::string_view place) {
+    return place.find("://") != std::string_view::npos || place.starts_with(through_rclone);
+}
+
 Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
-    const std::size_t end = url.find("://");
-    const std::string scheme = end == std::string::npos ? "file" : url.substr(0, end);
-    if (scheme == "file") return open_directory(url);
+    if (!is_url(url) || url.starts_with("file:///")) return open_directory(url);
+    const std::string shown = without_secrets(url);
+    if (shown != url)
+        return refused(
+            "contains a user name, a password or parameters, which other users could see; put "
+            "credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, in docker login or in "
+            "rclone config, not in the URL",
+            shown);
+    if (url.starts_with("file://")) return open_directory(url);
     if (url.starts_with(in_pod)) return open_in_pod(url);
-    if (scheme == "s3") return open_s3(url);
-    if (scheme == "oci") return open_registry(url);
+    if (url.starts_with("s3://")) return open_s3(url);
+    if (url.starts_with("oci://")) return open_registry(url);
     return refused(
         "is not a snapshot store; use file:///path, s3://bucket/prefix, oci://registry/repository "
         "or, in a pod, container:///path",

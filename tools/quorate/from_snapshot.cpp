@@ -228,7 +228,7 @@ Exit unusable(const Failure& failure) {
 Result<Bytes> check_source(const Source& source) {
     if (const auto file = file_of(source)) return check_file(*file, source.private_key);
     std::error_code error;
-    if (source.place.find("://") == std::string::npos && !fs::exists(source.place, error))
+    if (!store::is_url(source.place) && !fs::exists(source.place, error))
         return refused("no such file or directory", source.place);
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/url.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/volume.hpp"
@@ -100,6 +101,9 @@ Result<ServingMember> leading_member(const local::Layout& layout, const nlohmann
 
 Result<ServingMember> member_at(const std::string& url, const fs::path& keys,
                                 const fs::path& scratch) {
+    if (has_user_part(url))
+        return refused("contains a user name, which etcd does not take from a URL; remove it",
+                       without_secrets(url));
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://")) {
         const auto own = keys_of_client(keys, scratch);

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/url.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/sql/connection.hpp"
@@ -91,6 +92,10 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
         const std::size_t begin = place.starts_with("sqlite://") ? 9 : sqlite.size();
         return open_file(place.substr(begin, place.find('?') - begin));
     }
+    if (has_password(place))
+        return refused(
+            "contains a password, which other users of this machine can see; use --password-file",
+            without_secrets(place));
     if (place.starts_with("postgres://") || place.starts_with("postgresql://"))
         return open_server(source, sql::open_postgres);
     if (place.starts_with("mysql://")) return open_server(source, sql::open_mariadb);
@@ -101,7 +106,8 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
         return open_directory(place, scratch, setup);
     }
     if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
-    return refused(std::string("is not a valid source; specify ") + migration_source_help, place);
+    return refused(std::string("is not a valid source; specify ") + migration_source_help,
+                   without_secrets(place));
 }
 
 MigrationSource with_absolute_paths(MigrationSource source) {

@@ -14,6 +14,7 @@
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/revisions/tail.hpp"
+#include "adapters/store/check.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
@@ -245,27 +246,8 @@ Exit prune(const SnapshotArguments& arguments) {
 Exit check(const SnapshotArguments& arguments) {
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
-    const std::string name = "quorate-check-" + std::to_string(clock::wall().us);
-    auto upload = (*store)->create(name);
-    if (!upload) return fail(Exit::failed, upload.error());
-    if (auto written = (*upload)->write(name); !written) return fail(Exit::failed, written.error());
-    if (auto done = (*upload)->finish(); !done) return fail(Exit::failed, done.error());
-    std::string read;
-    const auto took = (*store)->read(name, [&](std::string_view bytes) {
-        read += bytes;
-        return Result<void>();
-    });
-    const auto gone = (*store)->remove(name);
-    if (!took) return fail(Exit::failed, took.error());
-    if (read != name)
-        return fail(Exit::failed,
-                    arguments.store + ": the data read back differs from what was written");
-    if (!gone)
-        return fail(Exit::failed,
-                    "snapshots can be written and read in this store, but not deleted, so prune "
-                    "and --keep do not work: " +
-                        text_of(gone.error()));
-    std::cout << "snapshots can be written, read and deleted in this store" << std::endl;
+    if (auto works = store::check_store(**store); !works) return fail(Exit::failed, works.error());
+    std::cout << "snapshots can be written, listed, read and deleted in this store" << std::endl;
     return Exit::ok;
 }
 
@@ -370,8 +352,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
         return words;
     });
 
-    const Verb checked =
-        add("check", "tests a store by writing, reading and deleting a small object");
+    const Verb checked = add("check", "tests that backups, restores and pruning work in a store");
     runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });
 }
 

@@ -102,7 +102,7 @@ Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>
             "backup_drill");
     if (wanted.empty()) return {};
     if (auto store = store::open_store(wanted); !store) return tl::unexpected(store.error());
-    const bool is_path = wanted.find("://") == std::string::npos;
+    const bool is_path = !store::is_url(wanted);
     choices.backup_store = is_path ? std::filesystem::absolute(wanted).string() : wanted;
     return {};
 }
