@@ -101,6 +101,17 @@ Option Verb::add_option(const std::string& name,
     return Option(*app_->add_option_function<std::string>(name, take, help));
 }
 
+Option Verb::add_list(const std::string& name, const std::function<void(const std::string&)>& take,
+                      const std::string& help) const {
+    const auto take_all = [take](const std::vector<std::string>& values) {
+        for (const std::string& value : values)
+            take(value);
+    };
+    return Option(*app_->add_option_function<std::vector<std::string>>(name, take_all, help)
+                       ->delimiter(',')
+                       ->allow_extra_args(false));
+}
+
 Option Verb::add_flag(const std::string& name, bool& value, const std::string& help) const {
     return Option(*app_->add_flag(name, value, help));
 }

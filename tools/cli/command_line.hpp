@@ -52,6 +52,9 @@ class Verb {
     // Calls `take` with the value, before the verb runs.
     Option add_option(const std::string& name, const std::function<void(const std::string&)>& take,
                       const std::string& help) const;
+    // Calls `take` with each value: --name A,B --name C.
+    Option add_list(const std::string& name, const std::function<void(const std::string&)>& take,
+                    const std::string& help) const;
     Option add_flag(const std::string& name, bool& value, const std::string& help) const;
 
     void runs(const std::function<Exit()>& act) const;

@@ -19,6 +19,7 @@
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 
 namespace quorate::cli {
@@ -222,7 +223,8 @@ bool is_half_begun(const local::Layout& layout) { return present(mark(layout)); 
 Result<void> note_beginning(const local::Layout& layout) { return replace_file(mark(layout), ""); }
 
 Exit unusable(const Failure& failure) {
-    return fail(failure.kind == FailureKind::refused ? Exit::snapshot : Exit::failed, failure);
+    const Exit exit = failure.kind == FailureKind::refused ? Exit::snapshot : Exit::failed;
+    return fail(exit_of(failure, exit), failure);
 }
 
 Result<Bytes> check_source(const Source& source) {

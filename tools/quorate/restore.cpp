@@ -12,6 +12,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/member.hpp"
@@ -92,16 +93,20 @@ Exit plan(RestoreArguments arguments) {
         return unusable(fits.error());
     preview->takes = expected_time(*preview, status["desired"].get<std::uint32_t>());
     RestorePlan& plan = preview->plan;
-    plan.token = token_of(plan, text_in(status, "lineage"), status["epoch"].get<std::uint64_t>());
-    if (auto written = write_restore_plan(layout, plan); !written)
-        return fail(Exit::failed, written.error());
+    const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
+    std::string command;
+    if (agreed) {
+        plan.token =
+            token_of(plan, text_in(status, "lineage"), status["epoch"].get<std::uint64_t>());
+        if (auto written = write_restore_plan(layout, plan); !written)
+            return fail(Exit::failed, written.error());
+        command = "quorate restore apply --token " + plan.token + in_dir(layout);
+    }
     if (arguments.output == "json")
         std::cout << json_lines(json_of(*preview)) << std::endl;
     else
-        std::cout << render(*preview,
-                            "quorate restore apply --token " + plan.token + in_dir(layout))
-                  << std::flush;
-    return Exit::ok;
+        std::cout << render(*preview, command) << std::flush;
+    return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
 }
 
 // 0: no member serves.
@@ -125,6 +130,8 @@ Exit apply(const RestoreArguments& arguments) {
                     "the token does not match the latest plan; run quorate restore plan");
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
+    const Consent& more = arguments.source.give_up;
+    plan->source.give_up.insert(plan->source.give_up.end(), more.begin(), more.end());
     const auto record = place->store->record();
     plan->epoch = record && *record ? (*record)->epoch : Epoch{1};
     if (auto begun = write_restore_plan(layout, *plan); !begun)
@@ -202,11 +209,13 @@ void add_restore(const Verb& program) {
                        "snapshot in the store; default: the newest");
     planned.add_option("--identity", arguments->source.private_key, identity_help);
     add_moment(planned, arguments->moment, "--to");
+    add_give_up(planned, arguments->source.give_up);
     planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(planned, arguments->output);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     applied.add_option("--token", arguments->token, "token printed by plan").required();
+    add_give_up(applied, arguments->source.give_up);
     applied.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
     applied.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     applied.runs([arguments] { return apply(*arguments); });

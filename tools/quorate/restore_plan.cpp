@@ -34,16 +34,18 @@ Result<RestorePlan> read_restore_plan(const local::Layout& layout) {
             layout.root());
     const auto json = json_in(**text);
     try {
-        return RestorePlan{{json.at("source"),
-                            json.at("snapshot"),
-                            json.at("identity"),
-                            {.revision = Revision{json.value("revision", std::int64_t{0})}},
-                            json.value("sha256", "")},
-                           json.at("name"),
-                           Revision{json.at("served").get<std::int64_t>()},
-                           json.at("token"),
-                           json.at("replicas").get<std::uint32_t>(),
-                           Epoch{json.value("epoch", std::uint64_t{0})}};
+        RestorePlan plan{{json.at("source"),
+                          json.at("snapshot"),
+                          json.at("identity"),
+                          {.revision = Revision{json.value("revision", std::int64_t{0})}},
+                          json.value("sha256", "")},
+                         json.at("name"),
+                         Revision{json.at("served").get<std::int64_t>()},
+                         json.at("token"),
+                         json.at("replicas").get<std::uint32_t>(),
+                         Epoch{json.value("epoch", std::uint64_t{0})}};
+        plan.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
+        return plan;
     } catch (const nlohmann::json::exception& error) {
         return refused(std::string("is damaged: ") + error.what() + "; run quorate restore plan",
                        file_in(layout));
@@ -56,6 +58,7 @@ Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& 
                                  {"identity", plan.source.private_key},
                                  {"sha256", plan.source.sha256},
                                  {"revision", plan.source.moment.revision.value},
+                                 {"give_up", words_of(plan.source.give_up)},
                                  {"name", plan.name},
                                  {"served", plan.served.value},
                                  {"token", plan.token},

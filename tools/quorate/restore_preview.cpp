@@ -55,6 +55,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.read = clock::since_boot() - began;
     preview.at = fetched->at;
     preview.content = *content;
+    preview.losses = fetched->losses;
     preview.plan.source = source;
     preview.plan.source.name = fetched->snapshot;
     preview.plan.source.moment = {.revision = fetched->revision};
@@ -83,7 +84,10 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
 }
 
 std::string render(const RestorePreview& preview, const std::string& apply) {
-    const auto& [plan, content, changes, other, at, read, copied, takes] = preview;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses] = preview;
+    std::string given_up;
+    for (const Loss& loss : losses)
+        given_up += "will give up " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
     return (other.value.empty() ? std::string()
                                 : "This snapshot is from another cluster, " + other.value + ".\n") +
            "will restore " + plan.name + (at == Instant{} ? "" : ", as of " + utc_text(at)) +
@@ -93,6 +97,7 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
                           render(*changes)
                     : "no member is serving, so the snapshot cannot be compared with the current "
                       "data\n") +
+           given_up +
            "Writes between now and the restore are lost as well. The current data is set aside on "
            "each volume.\n"
            "The cluster will be unavailable " +
@@ -100,19 +105,22 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
                         ", and all replicas will be back after about " + in_seconds(takes->whole)
                   : "during the restore") +
            ". Stop API servers before the restore and start them afterwards: they cache objects in "
-           "memory.\nTo restore it: " +
-           apply + "\n";
+           "memory.\n" +
+           (apply.empty() ? "" : "To restore it: " + apply + "\n");
 }
 
 Json json_of(const RestorePreview& preview) {
-    const auto& [plan, content, changes, other, at, read, copied, takes] = preview;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses] = preview;
     Json json = {{"snapshot", plan.name},
                  {"revision", content.revision.value},
                  {"keys", content.keys},
                  {"served_revision", plan.served.value},
                  {"other_cluster", other.value.empty() ? Json() : Json(other.value)},
                  {"at_us", at == Instant{} ? Json() : Json(at.us)},
-                 {"token", plan.token}};
+                 {"losses", Json::array()},
+                 {"token", plan.token.empty() ? Json() : Json(plan.token)}};
+    for (const Loss& loss : losses)
+        json["losses"].push_back({{"kind", word_of(loss.kind)}, {"text", loss.text}});
     if (takes) json["takes"] = {{"away_us", takes->away.us}, {"whole_us", takes->whole.us}};
     if (!changes) return json;
     json["encrypted_by"] = changes->encrypted_by;

@@ -5,6 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapters/revisions/content.hpp"
 #include "tools/cli/exit.hpp"
@@ -27,6 +28,7 @@ struct RestorePreview {
     Span read;      // to fetch and read the snapshot took so long
     Span copied;    // and to copy today's data from a member
     std::optional<RestoreTime> takes;  // nullopt: not known
+    std::vector<Loss> losses;          // each needs consent
 };
 
 // Writes the snapshot to `folder`/snapshot.db. `member`: serves today's data; null: none does.
@@ -35,7 +37,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
                                                    const ServingMember* member,
                                                    const std::filesystem::path& folder);
 
-// `apply`: the command that carries out the plan.
+// `apply`: the command that carries out the plan; empty: it lacks consent, and has no token.
 std::string render(const RestorePreview& preview, const std::string& apply);
 nlohmann::json json_of(const RestorePreview& preview);
 

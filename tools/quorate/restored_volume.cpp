@@ -13,6 +13,7 @@
 #include "core/base/limits.hpp"
 #include "core/rules/record_edits.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/give_up.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -184,6 +185,8 @@ Result<std::string> RestoredVolume::prepare(const Source& source, Revision serve
     if (auto begun = parts_->begin(); !begun) return tl::unexpected(advised(begun.error(), volume));
     auto fetched = fetch(source, parts_->snapshot(), parts_->changes());
     if (!fetched) return tl::unexpected(advised(fetched.error(), volume));
+    if (auto agreed = check_consent(fetched->losses, source.give_up, source.place); !agreed)
+        return tl::unexpected(agreed.error());
     if (auto fits = check_size(parts_->place, parts_->snapshot()); !fits)
         return tl::unexpected(advised(fits.error(), volume));
     if (auto made = parts_->make_later_data(served); !made)

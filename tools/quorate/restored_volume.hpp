@@ -7,12 +7,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/base/store.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/revisions/tail.hpp"
 #include "core/model/policy.hpp"
+#include "core/rules/losses.hpp"
 
 namespace quorate::cli {
 
@@ -24,18 +26,20 @@ struct Source {
     std::string sha256 = {};           // of the snapshot in a file, in hex; empty: any
     Lineage cluster = {};              // whose snapshots are taken first; empty: any
     std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
+    Consent give_up = {};              // the losses that a person has agreed to
 };
 
 inline constexpr const char* identity_help =
     "private key file (age or SSH), for an encrypted snapshot";
 
 struct Fetched {
-    std::string title;        // for people
-    std::string snapshot;     // its name in the store; empty: the source is a file
-    Revision revision;        // that was fetched, by the changes after the snapshot
-    std::string sha256 = {};  // of what a file held, in hex
-    Lineage cluster = {};     // that a snapshot in a store was taken from
-    Instant at = {};          // when it was taken, or the last change written; 0: not known
+    std::string title;              // for people
+    std::string snapshot;           // its name in the store; empty: the source is a file
+    Revision revision;              // that was fetched, by the changes after the snapshot
+    std::string sha256 = {};        // of what a file held, in hex
+    Lineage cluster = {};           // that a snapshot in a store was taken from
+    Instant at = {};                // when it was taken, or the last change written; 0: not known
+    std::vector<Loss> losses = {};  // what the source has, or had, and the fetched file lacks
 };
 
 // Writes the plain snapshot of etcd to a file. `changes`: as in revisions::fetch_point.
@@ -70,7 +74,7 @@ class RestoredVolume {
 
     // Makes the data directory beside the volume, also while a cluster runs. `served`: the newest
     // revision that clients may have seen; the restored store begins after it. Returns the
-    // snapshot's name.
+    // snapshot's name. Refused: something would be lost that `source.give_up` does not name.
     Result<std::string> prepare(const Source& source, Revision served);
 
     // The same from a file that `write` makes with revisions::SnapshotWriter. Its clients go on

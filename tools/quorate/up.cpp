@@ -31,6 +31,7 @@
 #include "tools/quorate/client_env.hpp"
 #include "tools/quorate/drill.hpp"
 #include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/live.hpp"
 #include "tools/quorate/migration_state.hpp"
@@ -458,7 +459,7 @@ Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
 
 Exit up(const UpArguments& arguments) {
     const auto planned = plan(arguments);
-    if (!planned) return fail(Exit::usage, planned.error());
+    if (!planned) return fail(exit_of(planned.error(), Exit::usage), planned.error());
     const local::Layout& layout = planned->layout;
     const std::uint32_t replicas = planned->desired.replicas;
     std::function<void()> undo;
@@ -518,6 +519,7 @@ void add_up(const Verb& program) {
                     "snapshot in the store; default: the newest")
         .needs("--from");
     verb.add_option("--identity", arguments->from.private_key, identity_help).needs("--from");
+    add_give_up(verb, arguments->from.give_up).needs("--from");
     verb.add_option("--backup", arguments->backup,
                     "back up continuously to file:///path, s3://bucket/prefix or "
                     "oci://registry/repository; none turns it off");

@@ -15,6 +15,7 @@
 #include "adapters/store/packing.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubectl/forwarded_member.hpp"
 #include "tools/quorate/kubectl/pause.hpp"
 #include "tools/quorate/kubectl/picture.hpp"
@@ -80,6 +81,7 @@ std::string apply_command(const Cluster& cluster, const RestorePlan& plan) {
     if (source.moment.revision.value != 0)
         command += " --revision " + std::to_string(source.moment.revision.value);
     if (!source.private_key.empty()) command += " --identity " + source.private_key;
+    command += give_up_option(source.give_up);
     return command + " --token " + plan.token + " " + cluster.name() + cluster.spoken().flags;
 }
 
@@ -90,12 +92,16 @@ Exit plan(const RestoreArguments& arguments) {
     if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
     const auto member = forwarded_member(*cluster, scratch.path());
     if (!member) warn(in_kubectls_words(text_of(member.error()), cluster->spoken()));
-    const auto prepared = prepare(arguments, *cluster, member ? &*member : nullptr, scratch);
+    auto prepared = prepare(arguments, *cluster, member ? &*member : nullptr, scratch);
     if (!prepared) return prepared.error();
-    if (!printed(arguments, json_of(prepared->preview)))
-        std::cout << render(prepared->preview, apply_command(*cluster, prepared->preview.plan))
+    RestorePreview& preview = prepared->preview;
+    const Source& source = preview.plan.source;
+    const auto agreed = check_consent(preview.losses, source.give_up, source.place);
+    if (!agreed) preview.plan.token.clear();
+    if (!printed(arguments, json_of(preview)))
+        std::cout << render(preview, agreed ? apply_command(*cluster, preview.plan) : "")
                   << std::flush;
-    return Exit::ok;
+    return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
 }
 
 Result<void> pack(const std::filesystem::path& from, const std::filesystem::path& to) {
@@ -171,6 +177,9 @@ Exit apply(const RestoreArguments& arguments) {
         return fail(Exit::refused,
                     "the token does not match this snapshot and the current cluster; run kubectl "
                     "quorate restore plan");
+    const auto agreed =
+        check_consent(prepared->preview.losses, plan.source.give_up, plan.source.place);
+    if (!agreed) return fail(Exit::refused, agreed.error());
     if (const auto member = forwarded_member(*cluster, scratch.path()))
         plan.served = member->client->status(seconds(10)).revision;
     std::cout << "sending the snapshot to replica 0; the cluster is still running" << std::endl;
@@ -212,6 +221,7 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
                     "snapshot in the store; default: the newest");
     verb.add_option("--identity", arguments.source.private_key, identity_help);
     add_moment(verb, arguments.moment, "--to");
+    add_give_up(verb, arguments.source.give_up);
 }
 
 }  // namespace

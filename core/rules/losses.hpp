@@ -1,0 +1,46 @@
+// What a restore, a snapshot or a migration cannot carry over. Data moves only when a person has
+// agreed to each kind of loss by its name: a warning would scroll past.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate {
+
+enum class LossKind : std::uint8_t {
+    users,           // changes of etcd's users and roles that the copy does not have
+    authentication,  // it was on, and will be off
+    v2_keys,         // those of etcd's v2 API, which are not in its database
+    log,             // writes that are only in the log beside a database
+};
+
+inline constexpr LossKind loss_kinds[] = {LossKind::users, LossKind::authentication,
+                                          LossKind::v2_keys, LossKind::log};
+
+struct Loss {
+    LossKind kind = LossKind::users;
+    std::string text;  // a clause for people that says what is lost and why, without a full stop
+
+    bool operator==(const Loss&) const = default;
+};
+
+// The kinds of loss that a person has agreed to, in any order.
+using Consent = std::vector<LossKind>;
+
+// As a person types it: "v2-keys".
+std::string_view word_of(LossKind kind);
+// nullopt: no kind has this word.
+std::optional<LossKind> loss_kind_of(std::string_view word);
+
+// "users,log": each kind once, in the order of `loss_kinds`.
+std::string words_of(const Consent& consent);
+// The reverse; spaces separate words too. nullopt: a word is no kind.
+std::optional<Consent> consent_of(std::string_view words);
+
+// The losses that forbid the move, in their order; none: it may go on.
+std::vector<Loss> without_consent(const std::vector<Loss>& losses, const Consent& consent);
+
+}  // namespace quorate
