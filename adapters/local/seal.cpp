@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <fstream>
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <vector>
@@ -76,18 +75,6 @@ struct Seal::Shared {
         return keys;
     }
 
-    // Marks that a signed record was seen. From then on, a record without a signature is not from
-    // an agent.
-    std::filesystem::path mark() const { return pki / "record-is-signed"; }
-    bool has_mark() const {
-        std::error_code error;
-        return std::filesystem::exists(mark(), error);
-    }
-    // Several agents on one machine may do this at once.
-    void leave_mark() const {
-        if (!has_mark()) std::ofstream(mark(), std::ios::app);
-    }
-
     void warn_of(const std::string& text, const std::string& where) {
         const std::lock_guard guard(mutex);
         if (text == warned_of) return;
@@ -110,7 +97,6 @@ Result<std::string> Seal::close(const ClusterRecord& record) const {
     const std::string field = std::string(",\n \"") + mac_field + "\": \"" +
                               mac_of(Json::parse(text), keys->front()) + "\"\n}\n";
     text.replace(text.rfind("\n}"), std::string::npos, field);
-    shared_->leave_mark();
     return text;
 }
 
@@ -124,13 +110,10 @@ Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
         const bool is_ours = std::any_of(keys->begin(), keys->end(), [&](const std::string& key) {
             return has_mac && json[mac_field] == mac_of(json, key);
         });
-        const bool is_unsigned = json.is_object() && !has_mac;
-        const bool genuine = is_ours || (is_unsigned && !shared_->has_mark());
-        if (!genuine) {
+        if (!is_ours) {
             shared_->warn_of(text, where);
             return std::optional<ClusterRecord>();
         }
-        if (has_mac) shared_->leave_mark();
     }
     if (has_mac) json.erase(mac_field);
     std::string why;

@@ -27,10 +27,9 @@ class Seal {
     // Unavailable: the authority's key cannot be read.
     Result<std::string> close(const ClusterRecord& record) const;
 
-    // nullopt: the signature is missing or wrong, or `text` is no JSON object (a file that was
-    // emptied or cut). Both count as no record, and agents write theirs again. A record without a
-    // signature is accepted until this volume has seen a signed one, because releases before 0.2
-    // did not sign. Refused: this release cannot read `text` as a record. `where`: for the Failure.
+    // nullopt: the signature is missing or wrong, as in a file that was emptied or cut. That counts
+    // as no record, and agents write theirs again. Refused: this release cannot read `text` as a
+    // record. `where`: for the Failure.
     Result<std::optional<ClusterRecord>> open(const std::string& text,
                                               const std::string& where) const;
 

@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <stdexcept>
 
+#include "adapters/pki/pki.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
@@ -70,8 +71,10 @@ void name_three_founders(const local::Layout& layout) {
         record.replicas[Ordinal{founder}].claim = VolumeClaim::holding;
     }
     fs::create_directories(layout.record().parent_path());
+    if (!pki::ensure_pki(layout.pki(), {"localhost"})) throw std::runtime_error("there is no CA");
     const auto written = local::swap_record(layout.record(), layout.lease(),
-                                            WriteRecord{RecordRevision{}, record, Fence{}});
+                                            WriteRecord{RecordRevision{}, record, Fence{}},
+                                            local::Seal(layout.pki(), [](const std::string&) {}));
     if (!written || written->conflict) throw std::runtime_error("the record was not written");
 }
 

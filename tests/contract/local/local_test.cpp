@@ -340,12 +340,9 @@ TEST_F(SignedRecord, OfAnAuthorityThatIsBeingReplacedIsGenuine) {
     EXPECT_EQ(std::nullopt, read(text));
 }
 
-// Earlier releases signed no records. But once a signature was seen, it must not be removed.
-TEST_F(SignedRecord, MayLackTheSignatureOnlyBeforeOneWasSeen) {
-    const std::string unsigned_text = *Seal().close(record_);
-    EXPECT_EQ(record_, read(unsigned_text));
-    EXPECT_EQ(record_, read(*seal_.close(record_)));
-    EXPECT_EQ(std::nullopt, read(unsigned_text));
+// An agent with a new volume would otherwise sign a forgery when it registers that volume.
+TEST_F(SignedRecord, IsNoneWithoutTheSignatureEvenOnANewVolume) {
+    EXPECT_EQ(std::nullopt, read(*Seal().close(record_)));
 }
 
 TEST_F(SignedRecord, IsNotReadWithoutTheKey) {
