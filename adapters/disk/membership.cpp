@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "adapters/base/json_reader.hpp"
 #include "adapters/disk/proto_reader.hpp"
 
 namespace quorate::disk {
@@ -21,7 +22,7 @@ constexpr std::uint64_t add_learner = 3;
 }  // namespace change
 
 // Damaged text gives a discarded value, never an exception.
-Json parsed(std::string_view text) { return Json::parse(text, nullptr, false); }
+Json parsed(std::string_view text) { return parse_json(text); }
 
 // An empty object when there is no such object.
 const Json& child(const Json& node, const char* name) {

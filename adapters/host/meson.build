@@ -1,6 +1,6 @@
 # Also for programs that run no agent: how durations, sizes and settings are written.
-adapters_settings = static_library('adapters_settings', 'settings.cpp',
-  include_directories: root, link_with: core_model, dependencies: yaml)
+adapters_settings = static_library('adapters_settings', 'settings.cpp', 'yaml_reader.cpp',
+  include_directories: root, link_with: [core_model, adapters_files], dependencies: yaml)
 
 adapters_host = static_library('adapters_host',
   'agent.cpp', 'backup.cpp', 'certificates.cpp', 'conditions_of.cpp', 'etcd_arguments.cpp', 'explained_of.cpp',

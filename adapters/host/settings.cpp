@@ -11,6 +11,9 @@
 #include <utility>
 #include <variant>
 
+#include "adapters/base/files.hpp"
+#include "adapters/host/yaml_reader.hpp"
+
 namespace quorate::host {
 namespace {
 
@@ -119,11 +122,9 @@ std::optional<std::string> value_of(const YAML::Node& node) {
 
 // "A B" for "[A, B]", the form of quorate.yaml.
 std::optional<std::string> items_of(const std::string& value) {
-    try {
-        return value.starts_with("[") ? value_of(YAML::Load(value)) : value;
-    } catch (const YAML::Exception&) {
-        return std::nullopt;
-    }
+    if (!value.starts_with("[")) return value;
+    const auto list = load_yaml(value, "");
+    return list ? value_of(*list) : std::nullopt;
 }
 
 Result<void> put(Arguments& field, const Key& key, const std::string& value) {
@@ -182,13 +183,9 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
     return std::visit(Visitor{choices, use}, key.field);
 }
 
-std::string place(const std::filesystem::path& file, const YAML::Mark& mark) {
-    return file.string() + ":" + std::to_string(mark.line + 1);
-}
-
 Result<void> set_entry(Choices& choices, const std::filesystem::path& file, const YAML::Node& key,
                        const YAML::Node& value, std::set<std::string>& seen) {
-    const std::string where = place(file, key.Mark());
+    const std::string where = yaml_place(file.string(), key.Mark());
     if (!key.IsScalar()) return refused("a key is not a simple string", where);
     if (!seen.insert(key.Scalar()).second)
         return refused("key " + key.Scalar() + " appears twice; keep one", where);
@@ -233,24 +230,18 @@ Result<void> set(Choices& choices, const std::string& assignment) {
 }
 
 Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file) {
-    std::error_code error;
-    if (!std::filesystem::exists(file, error)) return {};
-    try {
-        const YAML::Node document = YAML::LoadFile(file.string());
-        if (document.IsNull()) return {};
-        if (!document.IsMap()) return refused("is not a mapping of keys to values", file);
-        std::set<std::string> seen;
-        for (const auto& entry : document)
-            if (auto done = set_entry(choices, file, entry.first, entry.second, seen); !done)
-                return done;
-        return {};
-    } catch (const YAML::BadFile&) {
-        return refused("cannot be read", file);
-    } catch (const YAML::Exception& fault) {
-        return refused(
-            "is not valid YAML: " + fault.msg + "; quote any value that begins with @ or *",
-            place(file, fault.mark));
-    }
+    const auto text = read_file(file, yaml_bytes_max);
+    if (!text) return refused("cannot be read: " + text.error().what, file);
+    const auto document =
+        load_yaml(text->value_or(""), file.string(), "; quote any value that begins with @ or *");
+    if (!document) return tl::unexpected(document.error());
+    if (document->IsNull()) return {};
+    if (!document->IsMap()) return refused("is not a mapping of keys to values", file);
+    std::set<std::string> seen;
+    for (const auto& entry : *document)
+        if (auto done = set_entry(choices, file, entry.first, entry.second, seen); !done)
+            return done;
+    return {};
 }
 
 Result<void> check_together(const Choices& choices) {

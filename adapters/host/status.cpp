@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/json_reader.hpp"
 #include "adapters/host/findings.hpp"
 #include "adapters/host/unresolved.hpp"
 #include "core/explain.hpp"
@@ -168,7 +169,7 @@ Json etcd_exit_json(const State& state) {
 Json backup_json(const std::optional<BackupReport>& backup) {
     if (!backup) return nullptr;
     Json json = {{"store", backup->store}, {"running", backup->running}};
-    const Json state = Json::parse(backup->state, nullptr, false);
+    const Json state = parse_json(backup->state);
     if (state.is_object()) json.update(state);
     return json;
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
 
 namespace quorate::kube {
@@ -212,7 +213,7 @@ struct Client::Connections {
         curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
         curl_off_t retry_after_s = 0;
         curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &retry_after_s);
-        Answer answer{static_cast<int>(status), Json::parse(text, nullptr, false),
+        Answer answer{static_cast<int>(status), parse_json(text),
                       seconds(std::min(retry_after_s, retry_after_s_max))};
         if (answer.body.is_discarded() && answer.ok())
             return unknown("the response is not JSON", where);
@@ -321,7 +322,7 @@ Result<Answer> Client::watch(const Resource& resource, const std::string& resour
 
     std::optional<Answer> refusal;  // in the stream, or as a plain answer
     Lines lines{{}, [&](const std::string& line) {
-                    Json json = Json::parse(line, nullptr, false);
+                    Json json = parse_json(line);
                     if (!json.is_object() || refusal) return;
                     if (text_field(json, "/kind") == "Status") {
                         refusal = refusal_of(json);

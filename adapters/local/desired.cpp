@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/local/file_lock.hpp"
 #include "core/base/limits.hpp"
 
@@ -21,7 +22,7 @@ Result<std::optional<Desired>> read_desired(const std::filesystem::path& path) {
     auto content = read_file(path);
     if (!content) return tl::unexpected(content.error());
     if (!*content) return std::optional<Desired>();
-    const auto json = nlohmann::json::parse(**content, nullptr, false);
+    const auto json = parse_json(**content);
     const auto& replicas = json.is_object() ? json.value("replicas", nlohmann::json()) : json;
     const auto policy = json.is_object() ? json.value("policy", nlohmann::json()) : json;
     if (!replicas.is_number_unsigned() || replicas.get<std::uint64_t>() > limits::replicas_max)

@@ -5,6 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/local/file_lock.hpp"
 
@@ -28,7 +29,7 @@ Result<Content> read(const std::filesystem::path& path) {
     if (!text) return tl::unexpected(text.error());
     Content content;
     if (!*text) return content;
-    const auto json = nlohmann::json::parse(**text, nullptr, false);
+    const auto json = parse_json(**text);
     if (!json.is_object() || !json.value("fence", nlohmann::json()).is_number_unsigned())
         return refused("is not a valid lease file; stop all agents, then move it elsewhere", path);
     content.fence = Fence{json.at("fence").get<std::uint64_t>()};

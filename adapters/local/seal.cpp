@@ -1,27 +1,26 @@
 #include "adapters/local/seal.hpp"
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
 #include <algorithm>
 #include <cctype>
 #include <mutex>
-#include <nlohmann/json.hpp>
+#include <string_view>
 #include <vector>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "core/wire/record.hpp"
 
 namespace quorate::local {
 namespace {
 
-using Json = nlohmann::json;
-
-constexpr const char* mac_field = "mac";
 // Far beyond what any cluster writes. Each change adds one, and none is possible after the highest.
 constexpr RecordRevision revision_max{1ULL << 62};
 
-std::string hmac(const std::string& key, const std::string& text) {
+std::string hmac(const std::string& key, std::string_view text) {
     unsigned char bytes[EVP_MAX_MD_SIZE];
     unsigned int size = 0;
     ::HMAC(::EVP_sha256(), key.data(), static_cast<int>(key.size()),
@@ -39,10 +38,22 @@ std::string in_hex(const std::string& bytes) {
     return text;
 }
 
-// nlohmann::json sorts the fields of an object.
-std::string mac_of(Json record, const std::string& key) {
-    record.erase(mac_field);
-    return in_hex(hmac(key, record.dump()));
+// A stored record is the signed bytes, then `mac_begins`, 64 hexadecimal digits and `mac_ends`.
+constexpr std::string_view mac_begins = ",\n \"mac\": \"";
+constexpr std::string_view mac_ends = "\"\n}";
+
+std::string signature_of(std::string_view signed_bytes, const std::string& key) {
+    return std::string(mac_begins) + in_hex(hmac(key, signed_bytes)) + std::string(mac_ends);
+}
+
+bool is_signed_with(std::string_view text, const std::string& key) {
+    // A shell drops the last line end when it copies a text.
+    text = text.substr(0, text.find_last_not_of('\n') + 1);
+    const std::size_t end = text.rfind(mac_begins);
+    if (end == std::string_view::npos) return false;
+    const std::string expected = signature_of(text.substr(0, end), key);
+    return text.size() - end == expected.size() &&
+           ::CRYPTO_memcmp(text.data() + end, expected.data(), expected.size()) == 0;
 }
 
 }  // namespace
@@ -94,30 +105,27 @@ Result<std::string> Seal::close(const ClusterRecord& record) const {
     if (!shared_) return text;
     const auto keys = shared_->keys();
     if (!keys) return tl::unexpected(keys.error());
-    const std::string field = std::string(",\n \"") + mac_field + "\": \"" +
-                              mac_of(Json::parse(text), keys->front()) + "\"\n}\n";
-    text.replace(text.rfind("\n}"), std::string::npos, field);
-    return text;
+    text.resize(text.rfind("\n}"));
+    return text + signature_of(text, keys->front()) + "\n";
 }
 
 Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
                                                 const std::string& where) const {
-    Json json = Json::parse(text, nullptr, false);
-    const bool has_mac = json.is_object() && json.contains(mac_field);
     if (shared_) {
         const auto keys = shared_->keys();
         if (!keys) return tl::unexpected(keys.error());
-        const bool is_ours = std::any_of(keys->begin(), keys->end(), [&](const std::string& key) {
-            return has_mac && json[mac_field] == mac_of(json, key);
-        });
-        if (!is_ours) {
+        if (std::none_of(keys->begin(), keys->end(),
+                         [&](const std::string& key) { return is_signed_with(text, key); })) {
             shared_->warn_of(text, where);
             return std::optional<ClusterRecord>();
         }
     }
-    if (has_mac) json.erase(mac_field);
+    nlohmann::json json = parse_json(text, small_file_max);
+    if (!json.is_object())
+        return refused("is not a JSON object, or is too large or nested too deeply", where);
+    json.erase("mac");
     std::string why;
-    auto record = wire::from_json(has_mac ? json.dump() : text, why);
+    auto record = wire::from_json(json.dump(), why);
     if (!record) return refused(why, where);
     if (record->revision > revision_max)
         return refused("revision: " + std::to_string(record->revision.value) +

@@ -1,8 +1,8 @@
 // Signs the cluster record and checks the signature, so that only agents of the cluster can change
-// it. The record is stored as the JSON of core/wire/record.hpp with one more field, `mac`: an
-// HMAC-SHA256 of all other fields, whatever their order and spacing, under a key derived from the
-// authority's key. A program that may write the ConfigMap, but holds no such key, can do no more
-// than delete the record.
+// it. The record is stored as the JSON of core/wire/record.hpp with one more field at its end,
+// `mac`: an HMAC-SHA256 of all bytes before that field, under a key derived from the authority's
+// key. The signature is checked before anything is parsed. A program that may write the ConfigMap,
+// but holds no such key, can do no more than delete the record or put an older one back.
 #pragma once
 
 #include <filesystem>

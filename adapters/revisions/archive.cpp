@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "adapters/base/file_writer.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -319,7 +320,7 @@ class Archive final : public Reader {
         if (!name_.starts_with("/vcluster/snapshot/")) return keys_.add(name_, text_);
         if (name_ == "/vcluster/snapshot/revision") keys_.compacted_at(text_);
         if (name_ != "/vcluster/snapshot/skipkeys") return {};
-        const auto unfit = nlohmann::json::parse(text_, nullptr, false);
+        const auto unfit = parse_json(text_);
         if (!unfit.is_object()) return damaged("is damaged: its list of keys to skip is malformed");
         for (const auto& [key, ignored] : unfit.items())
             search_.unfit.insert(key);

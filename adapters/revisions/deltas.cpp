@@ -9,6 +9,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/file_writer.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/revisions/archive.hpp"
@@ -139,8 +140,9 @@ class Applying {
             return false;  // is not kept, so that memory does not grow
         };
         try {
-            const Json left = Json::parse(text, each);
-            if (!left.is_array()) return refused("is damaged: it is not a list", object);
+            // The caller has limited the size, and no item is kept.
+            const Json left = parse_json(text, text.size(), each);
+            if (!left.is_array()) return refused("is damaged: it is not a list in JSON", object);
         } catch (const Json::exception& error) {
             return refused(std::string("is damaged: ") + error.what(), object);
         }

@@ -9,6 +9,7 @@
 
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/tail.hpp"
@@ -196,7 +197,7 @@ std::optional<Position> Spool::noted() const {
     const auto text = read_file(position_);
     if (!text || !*text) return std::nullopt;
     try {
-        const auto json = nlohmann::json::parse(**text);
+        const auto json = parse_json(**text);
         const auto snapshot = parse_manifest(json.at("snapshot"), position_);
         if (!snapshot) return std::nullopt;
         return Position{*snapshot, Revision{json.at("revision")}, json.at("last"),

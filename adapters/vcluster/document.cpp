@@ -1,34 +1,26 @@
 #include "adapters/vcluster/document.hpp"
 
-#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <charconv>
 #include <fstream>
-#include <iterator>
 #include <optional>
-#include <sstream>
 #include <unordered_set>
 #include <utility>
+
+#include "adapters/host/yaml_reader.hpp"
 
 namespace quorate::vcluster {
 namespace {
 
-// A ConfigMap holds at most 1 MiB. Aliases repeat values, so each repetition is counted.
-constexpr std::size_t text_max = 1 << 20;
-constexpr std::size_t values_max = 50'000;
-constexpr int depth_max = 64;
+// Each value is listed under its path, so a long key would be repeated for all values below it.
+constexpr std::size_t path_bytes_max = 1024;
 
 struct Reading {
     std::string_view where;
     Document document;
-    std::size_t values = 0;
 };
-
-std::string place(std::string_view where, const YAML::Mark& mark) {
-    return std::string(where) + ":" + std::to_string(mark.line + 1);
-}
 
 bool is_one_of(const std::string& word, std::initializer_list<const char*> words) {
     return std::find(words.begin(), words.end(), word) != words.end();
@@ -62,76 +54,43 @@ nlohmann::json scalar(const YAML::Node& node) {
     return node.Tag() == "?" ? plain(node.Scalar()) : nlohmann::json(node.Scalar());
 }
 
-Result<nlohmann::json> value_of(Reading& reading, const YAML::Node& node, const Path& path,
-                                int depth);
+Result<nlohmann::json> value_of(Reading& reading, const YAML::Node& node, const Path& path);
 
-Result<nlohmann::json> mapping(Reading& reading, const YAML::Node& node, const Path& path,
-                               int depth) {
+Result<nlohmann::json> mapping(Reading& reading, const YAML::Node& node, const Path& path) {
     nlohmann::json value = nlohmann::json::object();
     std::unordered_set<std::string> seen;
     for (const auto& entry : node) {
-        const std::string at = place(reading.where, entry.first.Mark());
+        const std::string at = host::yaml_place(reading.where, entry.first.Mark());
         if (!entry.first.IsScalar()) return refused("a key is not a simple string", at);
         const std::string& key = entry.first.Scalar();
         const Path entry_path = below(path, key);
+        if (entry_path.size() > path_bytes_max) return refused("a key is too long", at);
         if (!seen.insert(key).second) return refused(entry_path + ": appears twice; keep one", at);
         reading.document.lines.insert_or_assign(entry_path, entry.first.Mark().line + 1);
-        auto inner = value_of(reading, entry.second, entry_path, depth + 1);
+        auto inner = value_of(reading, entry.second, entry_path);
         if (!inner) return inner;
         if (!inner->is_null()) value[key] = *std::move(inner);
     }
     return value;
 }
 
-Result<nlohmann::json> list(Reading& reading, const YAML::Node& node, const Path& path, int depth) {
+Result<nlohmann::json> list(Reading& reading, const YAML::Node& node, const Path& path) {
     nlohmann::json value = nlohmann::json::array();
     for (const YAML::Node& item : node) {
         const Path item_path = below(path, value.size());
         reading.document.lines.insert_or_assign(item_path, item.Mark().line + 1);
-        auto inner = value_of(reading, item, item_path, depth + 1);
+        auto inner = value_of(reading, item, item_path);
         if (!inner) return inner;
         value.push_back(*std::move(inner));
     }
     return value;
 }
 
-Result<nlohmann::json> value_of(Reading& reading, const YAML::Node& node, const Path& path,
-                                int depth) {
-    const std::string at = place(reading.where, node.Mark());
-    if (++reading.values > values_max)
-        return refused("holds more than " + std::to_string(values_max) + " values", at);
-    if (depth > depth_max)
-        return refused("is nested deeper than " + std::to_string(depth_max) + " levels", at);
-    if (node.IsMap()) return mapping(reading, node, path, depth);
-    if (node.IsSequence()) return list(reading, node, path, depth);
+Result<nlohmann::json> value_of(Reading& reading, const YAML::Node& node, const Path& path) {
+    if (node.IsMap()) return mapping(reading, node, path);
+    if (node.IsSequence()) return list(reading, node, path);
     if (node.IsScalar()) return scalar(node);
     return nlohmann::json(nullptr);
-}
-
-// Ignores the content of a document.
-class Passed final : public YAML::EventHandler {
-  public:
-    void OnDocumentStart(const YAML::Mark&) override {}
-    void OnDocumentEnd() override {}
-    void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                  const std::string&) override {}
-    void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                         YAML::EmitterStyle::value) override {}
-    void OnSequenceEnd() override {}
-    void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                    YAML::EmitterStyle::value) override {}
-    void OnMapEnd() override {}
-};
-
-// YAML::Load reads the first document and ignores the rest. YAML::LoadAll of yaml-cpp 0.7 never
-// returns when a stray bracket ends the document: it gets empty documents forever.
-bool holds_more_than_one(const std::string& text) {
-    std::istringstream stream(text);
-    YAML::Parser parser(stream);
-    Passed passed;
-    return parser.HandleNextDocument(passed) && parser.HandleNextDocument(passed);
 }
 
 void emit(YAML::Emitter& out, const nlohmann::json& value) {
@@ -152,7 +111,7 @@ void emit(YAML::Emitter& out, const nlohmann::json& value) {
         if (!plain(text).is_string()) out << YAML::DoubleQuoted;
         out << text;
     } else {
-        out << YAML::Flow << YAML::Load(value.dump());
+        out << YAML::Flow << host::load_yaml(value.dump(), "").value_or(YAML::Node());
     }
 }
 
@@ -186,30 +145,24 @@ Result<std::string> read_text(const std::filesystem::path& file) {
     if (std::filesystem::is_directory(file, error)) return refused("is a directory", file);
     std::ifstream stream(file, std::ios::binary);
     if (!stream) return refused("cannot be read; check the path", file);
-    std::string text{std::istreambuf_iterator<char>(stream), {}};
+    // One byte more than the limit, so that parse_yaml() refuses a larger file.
+    std::string text(host::yaml_bytes_max + 1, '\0');
+    stream.read(text.data(), static_cast<std::streamsize>(text.size()));
+    text.resize(static_cast<std::size_t>(stream.gcount()));
     if (stream.bad()) return refused("cannot be read completely", file);
     return text;
 }
 
 Result<Document> parse_yaml(std::string_view text, std::string_view where) {
-    const std::string file(where);
-    if (text.size() > text_max) return refused("is larger than 1 MiB", file);
-    try {
-        const std::string bytes(text);
-        if (holds_more_than_one(bytes))
-            return refused("has content after the first YAML document; keep only one document",
-                           file);
-        const YAML::Node root = YAML::Load(bytes);
-        if (root.IsNull()) return Document{};
-        if (!root.IsMap()) return refused("is not a mapping of keys to values", file);
-        Reading reading{where, {}, 0};
-        auto value = value_of(reading, root, {}, 0);
-        if (!value) return tl::unexpected(value.error());
-        reading.document.value = *std::move(value);
-        return std::move(reading.document);
-    } catch (const YAML::Exception& fault) {
-        return refused("is not valid YAML: " + fault.msg, place(where, fault.mark));
-    }
+    const auto root = host::load_yaml(std::string(text), where);
+    if (!root) return tl::unexpected(root.error());
+    if (root->IsNull()) return Document{};
+    if (!root->IsMap()) return refused("is not a mapping of keys to values", std::string(where));
+    Reading reading{where, {}};
+    auto value = value_of(reading, *root, {});
+    if (!value) return tl::unexpected(value.error());
+    reading.document.value = *std::move(value);
+    return std::move(reading.document);
 }
 
 }  // namespace quorate::vcluster

@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "adapters/base/json_reader.hpp"
+
 namespace quorate::vcluster {
 namespace {
 
@@ -117,7 +119,7 @@ class Conversion {
             taken_.insert(path);
             const std::size_t equals = argument.find('=');
             const std::string text = equals == Path::npos ? "true" : argument.substr(equals + 1);
-            const json value = json::parse(text, nullptr, false);
+            const json value = parse_json(text);
             set(path, now, value.is_discarded() ? json(true) : value);
         });
         if (!conflict_.empty()) return refused(conflict_, where_);

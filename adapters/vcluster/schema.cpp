@@ -8,6 +8,7 @@
 #include <valijson/validator.hpp>
 #include <vector>
 
+#include "adapters/base/json_reader.hpp"
 #include "adapters/host/settings.hpp"
 #include "core/base/check.hpp"
 
@@ -165,7 +166,7 @@ std::optional<Problem> wrong_in(const json& schemas, const json& value) {
 
 std::optional<Problem> problem_in(const Document& document) {
     try {
-        const json schemas = json::parse(schema_text());
+        const json schemas = parse_json(schema_text());
         if (auto found = unknown_in(schemas, schemas, document.value, {})) return found;
         return wrong_in(schemas, document.value);
     } catch (const std::exception& error) {

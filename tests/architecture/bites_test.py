@@ -18,6 +18,7 @@ import citations
 import excerpts
 import headers
 import includes
+import parsers
 import rule_ids
 import source
 import symbols
@@ -318,6 +319,16 @@ class Excerpts(unittest.TestCase):
     def test_an_excerpt_with_other_comments_and_spaces_passes(self):
         self.assertEqual("", self.said("See `core/a.cpp`:\n\n    int  a;  // first\n\n    int c;\n\nend"))
         self.assertEqual("", self.said("A command:\n\n    quorate up\n"))
+
+
+class Parsers(unittest.TestCase):
+    def test_a_parser_without_limits_is_found(self):
+        for call in ("Json::parse(text)", "nlohmann::ordered_json::parse(text)", "YAML::LoadFile(name)"):
+            self.assertTrue(list(parsers.problems_in("adapters/kube/a.cpp", call)), call)
+
+    def test_the_readers_pass(self):
+        self.assertFalse(list(parsers.problems_in("adapters/kube/a.cpp", "parse_json(text)")))
+        self.assertFalse(list(parsers.problems_in("adapters/base/json_reader.hpp", "json::parse(text)")))
 
 
 class Source(unittest.TestCase):

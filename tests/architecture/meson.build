@@ -16,6 +16,7 @@ test('includes', python, args: [files('includes.py'), source_root],
 test('blind', python, args: [files('blind.py'), source_root], env: quiet, suite: 'architecture')
 test('citations', python, args: [files('citations.py'), source_root], env: quiet, suite: 'architecture')
 test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, suite: 'architecture')
+test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: 'architecture')
 test('words', python, args: [files('words.py'), source_root], env: quiet, suite: 'architecture')
 test('symbols', python, args: [files('symbols.py'), nm, 'core', core_base, core_model, core_facts,
   core_rules, core_lifecycles, core], env: quiet, suite: 'architecture')

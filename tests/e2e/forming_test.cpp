@@ -71,7 +71,8 @@ void name_three_founders(const local::Layout& layout) {
         record.replicas[Ordinal{founder}].claim = VolumeClaim::holding;
     }
     fs::create_directories(layout.record().parent_path());
-    if (!pki::ensure_pki(layout.pki(), {"localhost"})) throw std::runtime_error("there is no CA");
+    if (!pki::ensure_pki(layout.pki(), {"localhost", "127.0.0.1"}))
+        throw std::runtime_error("there is no CA");
     const auto written = local::swap_record(layout.record(), layout.lease(),
                                             WriteRecord{RecordRevision{}, record, Fence{}},
                                             local::Seal(layout.pki(), [](const std::string&) {}));

@@ -3,11 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "adapters/base/json_reader.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    const auto object = quorate::kube::Json::parse(bytes, bytes + size, nullptr, false);
+    const auto object = quorate::parse_json({reinterpret_cast<const char*>(bytes), size});
     const quorate::kube::Names names{"quorate", "default"};
     (void)quorate::kube::desired_in(object, names);
     (void)quorate::kube::record_in(object, names);

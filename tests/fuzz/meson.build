@@ -11,6 +11,7 @@ foreach name, libraries : {
   'kubernetes_object': [adapters_kube],
   'log': [adapters_disk],
   'report': [adapters_peer],
+  'signed_record': [adapters_local],
 }
   executable('fuzz_' + name, name + '.cpp', include_directories: root, link_with: libraries, link_args: fuzzer,
     dependencies: [json, openssl, threads])

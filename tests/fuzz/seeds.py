@@ -126,6 +126,8 @@ def main():
     record = {"revision": "7", "lineage": "0b2e7a7e-0000-4000-8000-000000000001", "epoch": "1",
               "replicas": {"0": {"reason": "founder"}}}
     seed("cluster_record", "small", json.dumps(record))
+    seed("signed_record", "forged", json.dumps({**record, "stage": "formed", "replicas": [], "mac": "0" * 64}, indent=1))
+    seed("signed_record", "nested", '{"mac": "x", "a": ' + "[" * 100_000 + "]" * 100_000 + "}")
     seed("report", "small", b"\x08\x00\x10\x01\x1a\x00\x21" + bytes(8))
     manifest = {"format": 1, "name": "x", "taken_at_us": 1, "cluster": "a", "epoch": 1, "member": "m", "etcd_version": "3.6.16",
                 "revision": 4, "keys": 1, "records": 1, "db_bytes": 1, "bytes": 1, "sha256": "ab"}

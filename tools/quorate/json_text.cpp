@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/json_reader.hpp"
+
 namespace quorate::cli {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr auto replace = Json::error_handler_t::replace;
 }  // namespace
 
 Json json_in(const std::string& text) {
-    Json json = Json::parse(text, nullptr, false);
+    Json json = parse_json(text);
     return json.is_discarded() ? Json() : json;
 }
 

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
@@ -114,7 +115,7 @@ Exit list(const SnapshotArguments& arguments) {
     if (arguments.output == "json") {
         Json json = Json::array();
         for (const Manifest& one : listed->snapshots) {
-            json.push_back(Json::parse(revisions::to_json(one)));
+            json.push_back(parse_json(revisions::to_json(one)));
             if (const Instant at = revisions::drilled_at(listed->objects, one.name);
                 at != Instant{})
                 json.back()["drilled_at_us"] = at.us;

@@ -295,10 +295,23 @@ TEST_F(SignedRecord, IsWhatWasWritten) {
     EXPECT_EQ(record_, *Seal().open(text, "record")) << "people read it without the key";
 }
 
-TEST_F(SignedRecord, MayBeWrittenWithOtherSpacing) {
+TEST_F(SignedRecord, MayLoseItsLastLineEnd) {
     std::string text = *seal_.close(record_);
-    std::erase(text, '\n');
+    text.pop_back();
     EXPECT_EQ(record_, read(text));
+}
+
+TEST_F(SignedRecord, IsNoneWithAFieldAfterTheSignature) {
+    std::string text = *seal_.close(record_);
+    text.insert(text.rfind("\n}"), R"(, "epoch": "7")");
+    EXPECT_EQ(std::nullopt, read(text));
+}
+
+TEST_F(SignedRecord, OfEndlessNestingIsNoneForAgentsAndRefusedByCommands) {
+    const std::string text =
+        R"({"mac":"x","a":)" + std::string(200'000, '[') + std::string(200'000, ']') + "}";
+    EXPECT_EQ(std::nullopt, read(text));
+    EXPECT_FALSE(Seal().open(text, "record"));
 }
 
 TEST_F(SignedRecord, IsNoneOnceAnyFieldWasChanged) {

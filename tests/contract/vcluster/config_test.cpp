@@ -417,6 +417,11 @@ TEST(VclusterText, ThatGrowsByAliasesIsRefused) {
     EXPECT_NE(why(text).find("holds more than 50000 values"), std::string::npos) << why(text);
 }
 
+TEST(VclusterText, ThatRepeatsOneLongValueIsRefused) {
+    const std::string text = with_etcd + "a: &a " + std::string(400'000, 'x') + "\nb: [*a, *a]\n";
+    EXPECT_NE(why(text).find("larger than 1 MiB with its aliases expanded"), std::string::npos);
+}
+
 TEST(VclusterText, ThatIsTooLargeOrTooDeepIsRefused) {
     EXPECT_EQ(why(with_etcd + "x: " + std::string(1 << 20, 'x')),
               "vcluster.yaml: is larger than 1 MiB");

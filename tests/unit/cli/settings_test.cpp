@@ -148,6 +148,13 @@ TEST_F(Yaml, NoneOrAnEmptyOneSetsNothing) {
     EXPECT_EQ(choices, Choices());
 }
 
+TEST_F(Yaml, ThatGrowsByAliasesIsRefused) {
+    std::ofstream(dir / "quorate.yaml")
+        << "etcd_arguments: [&a " << std::string(400'000, 'x') << ", *a, *a]\n";
+    EXPECT_EQ(why(set_from_yaml(choices, dir / "quorate.yaml")),
+              "is larger than 1 MiB with its aliases expanded");
+}
+
 TEST_F(Yaml, AFaultIsNamedWithItsLine) {
     for (const char* text :
          {"probe_period: 1s\nprobe_perod: 1s\n", "probe_period: 1s\nretry_period: soon\n",
