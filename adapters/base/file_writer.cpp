@@ -8,10 +8,18 @@
 
 namespace quorate {
 
+int create_private_file(const std::filesystem::path& path) {
+    constexpr int flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC;
+    const int file = ::open(path.c_str(), flags, 0600);
+    if (file >= 0 || errno != EEXIST) return file;
+    return ::unlink(path.c_str()) == 0 ? ::open(path.c_str(), flags, 0600) : -1;
+}
+
 FileWriter::FileWriter(std::filesystem::path path, std::filesystem::path beside)
     : path_(std::move(path)),
       beside_(std::move(beside)),
-      file_(::open(beside_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) {}
+      on_signal_(beside_),
+      file_(create_private_file(beside_)) {}
 
 FileWriter::~FileWriter() {
     if (file_.get() >= 0 && !finished_) ::unlink(beside_.c_str());

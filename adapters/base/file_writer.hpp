@@ -6,14 +6,20 @@
 #include <memory>
 #include <string_view>
 
+#include "adapters/base/deleted_on_signal.hpp"
 #include "adapters/base/files.hpp"
 
 namespace quorate {
 
+// Opens a new file of mode 0600 for writing. An existing one is deleted first, never reused:
+// another user may have put it there, or a link in its place. Returns the descriptor, or -1 and
+// sets errno.
+int create_private_file(const std::filesystem::path& path);
+
 class FileWriter {
   public:
     // `beside`: the temporary file, in the folder of `path`. If a crash left one, it is
-    // overwritten. Mode 0600.
+    // replaced. Mode 0600.
     static Result<std::unique_ptr<FileWriter>> create(std::filesystem::path path,
                                                       std::filesystem::path beside);
     // Removes the temporary file if finish() did not succeed.
@@ -31,6 +37,7 @@ class FileWriter {
 
     std::filesystem::path path_;
     std::filesystem::path beside_;
+    DeletedOnSignal on_signal_;
     FileDescriptor file_;
     bool finished_ = false;
 };

@@ -39,7 +39,7 @@ Drill::~Drill() {
     if (!child_) return;
     child_.reset();
     std::error_code error;  // the copy of the database that it has left
-    static_cast<void>(scratch_path(std::filesystem::temp_directory_path(error), "drill"));
+    delete_abandoned_scratch(std::filesystem::temp_directory_path(error));
 }
 
 bool Drill::step(const revisions::Manifest& newest, store::ObjectStore& store) {

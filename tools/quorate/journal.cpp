@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <iostream>
 
+#include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/journal/export.hpp"
@@ -101,8 +102,7 @@ Exit fetch_journals(const JournalArguments& arguments) {
 Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl::Pod& pod,
                                   const std::string& file) {
     const Scratch part(file + ".part-" + std::to_string(::getpid()));
-    const FileDescriptor out(
-        ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    const FileDescriptor out(create_private_file(part.path()));
     if (out.get() < 0) return failed("create", errno, part.path());
     const auto said =
         cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, out.get());

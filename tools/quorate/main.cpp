@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/kubectl/plugin.hpp"
 #include "tools/quorate/verbs.hpp"
@@ -41,6 +42,7 @@ void add_verbs(const quorate::cli::Verb& program) {
 int main(int argc, char** argv) {
     using namespace quorate::cli;
     ::umask(077);  // files that it and its children write are private to this user
+    quorate::delete_temporary_files_on_signals();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
     const bool plugin = kubectl::is_plugin(argv[0]);

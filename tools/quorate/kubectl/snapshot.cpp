@@ -7,6 +7,7 @@
 #include <iostream>
 #include <utility>
 
+#include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/revisions/archive.hpp"
@@ -27,8 +28,7 @@ struct CreateArguments : CommonArguments {
 Exit download(const Cluster& cluster, const Pod& pod, const Words& command, const std::string& to) {
     if (present(to)) return fail(Exit::usage, to + ": already exists");
     const Scratch part(to + ".part");
-    const FileDescriptor file(
-        ::open(part.path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    const FileDescriptor file(create_private_file(part.path()));
     if (file.get() < 0) return fail(Exit::failed, failed("create", errno, part.path()).value());
     if (const auto said = cluster.exec(pod, command, file.get()); !said)
         return print_failure(said.error(), cluster.spoken());
