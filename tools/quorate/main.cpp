@@ -1,12 +1,11 @@
 // The program quorate. Each verb has a file of its own. Results are printed on stdout, errors on
 // stderr, one line each; the exit codes are in tools/cli/exit.hpp.
-#include <sys/stat.h>
-
 #include <cstdlib>
 
 #include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/kubectl/plugin.hpp"
+#include "tools/quorate/umask.hpp"
 #include "tools/quorate/verbs.hpp"
 
 namespace {
@@ -41,7 +40,7 @@ void add_verbs(const quorate::cli::Verb& program) {
 
 int main(int argc, char** argv) {
     using namespace quorate::cli;
-    ::umask(077);  // files that it and its children write are private to this user
+    use_private_umask();
     quorate::delete_temporary_files_on_signals();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);

@@ -7,6 +7,7 @@
 #include <future>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
@@ -18,6 +19,7 @@
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/replace_content.hpp"
+#include "tools/quorate/umask.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -240,7 +242,10 @@ Exit run_migration_command(const local::Layout& layout, MigrationState& state, b
 Exit run_then(const std::string& command) {
     if (command.empty()) return Exit::ok;
     std::cout << "running: " << command << std::endl;
-    const int status = std::system(command.c_str());
+    // The command may write files that a service reads as another user.
+    std::ostringstream script;
+    script << "umask " << std::oct << use_private_umask() << "\n" << command;
+    const int status = std::system(script.str().c_str());
     if (status == 0) return Exit::ok;
     return fail(
         Exit::failed,
