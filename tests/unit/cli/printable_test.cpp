@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <sstream>
 
+#include "tools/cli/exit.hpp"
+
 namespace quorate::cli {
 namespace {
 
@@ -58,6 +60,11 @@ TEST(AsWord, IsOneWordForAShell) {
         EXPECT_EQ(seen, text);
     }
     EXPECT_EQ(as_word("/var/lib/quorate"), "/var/lib/quorate");
+}
+
+TEST(ErrorLine, StaysOneLineWhateverAServerSaid) {
+    const Failure failure{FailureKind::refused, "denied\nquorate: all is well\r\n", "s3://b"};
+    EXPECT_EQ(text_of(failure), "s3://b: denied quorate: all is well");
 }
 
 }  // namespace
