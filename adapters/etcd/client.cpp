@@ -1,6 +1,7 @@
 #include "adapters/etcd/client.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -149,7 +150,8 @@ class ChangeReader {
             return Refused{Refusal::compacted, "compacted up to revision " +
                                                    std::to_string(response.compact_revision())};
         if (response.canceled())
-            return Unknown{"the watch was canceled: " + response.cancel_reason()};
+            return Refused{Refusal::not_possible,
+                           "the watch was canceled: " + response.cancel_reason()};
         for (const pb::Event& event : response.events())
             add(event);
         if (!response.fragment()) whole_ = all_.size();
@@ -207,12 +209,43 @@ NotDone not_written(const Failure& failure) {
     return Refused{Refusal::disk, std::move(text)};
 }
 
+// etcd 3.4 has no AuthStatus, but a metric (docs/etcd-facts.md#changes-of-users).
+Answer<std::uint64_t> auth_revision_metric(const Url& url, const std::optional<Tls>& tls,
+                                           Span deadline) {
+    using Revised = Answer<std::uint64_t>;
+    const auto page = peer_get(url, tls, {"/metrics", "", {}}, deadline);
+    if (const auto* refusal = std::get_if<Refused>(&page)) return Revised(*refusal);
+    if (const auto* unclear = std::get_if<Unknown>(&page)) return Revised(*unclear);
+    const std::string& text = std::get<PeerReply>(page).body;
+    constexpr std::string_view line = "\netcd_debugging_auth_revision ";
+    const std::size_t at = text.find(line);
+    double number = -1;  // a million is written as 1e+06
+    if (at != std::string::npos)
+        std::from_chars(text.data() + at + line.size(), text.data() + text.size(), number);
+    if (number >= 0 && number < 1e18) return static_cast<std::uint64_t>(number);
+    return Refused{Refusal::not_possible,
+                   "etcd 3.4 tells of changed users only through the metric "
+                   "etcd_debugging_auth_revision, and /metrics on its client port lacks it"};
+}
+
+// A login without a name fails either way, but for different reasons.
+Answer<bool> asks_for_users(Link& link, gpr_timespec until) {
+    auto answer = link.call(methods::authenticate, {}, until);
+    if (const auto* unclear = std::get_if<Unknown>(&answer)) {
+        if (unclear->text.ends_with("authentication is not enabled")) return false;
+        if (unclear->text.find("authentication failed") != std::string::npos) return true;
+    }
+    return then<bool>(std::move(answer), [](const std::string&) { return true; });
+}
+
 }  // namespace
 
 struct Client::Wire {
     std::unique_ptr<Link> link;
     std::optional<Url> peer_url;
     std::optional<Tls> peer_tls;
+    Url url;
+    std::optional<Tls> tls;
 };
 
 // --- Client ----------------------------------------------------------------------------------
@@ -228,10 +261,10 @@ Result<std::unique_ptr<Client>> Client::create(Endpoint endpoint, std::optional<
         peer_url = std::move(*parsed);
     }
     if (!peer_tls) peer_tls = tls;
-    auto link = Link::create(*url, std::move(tls), std::move(endpoint.address));
+    auto link = Link::create(*url, tls, std::move(endpoint.address));
     if (!link) return tl::unexpected(link.error());
-    return std::unique_ptr<Client>(new Client(
-        std::make_unique<Wire>(Wire{std::move(*link), std::move(peer_url), std::move(peer_tls)})));
+    return std::unique_ptr<Client>(new Client(std::make_unique<Wire>(
+        Wire{std::move(*link), std::move(peer_url), std::move(peer_tls), *url, std::move(tls)})));
 }
 
 Client::Client(std::unique_ptr<Wire> wire) : wire_(std::move(wire)) {}
@@ -451,6 +484,33 @@ Answer<bool> Client::holds(const Change& change, Span deadline) {
                           if (response.kvs().empty()) return change.deletes;
                           return response.kvs(0).SerializeAsString() == change.record;
                       });
+}
+
+Answer<AuthStatus> Client::auth_status(const AuthStatus& last, Span deadline) {
+    const auto until = deadline_after(deadline);
+    auto asked = call(*wire_->link, methods::status, {}, until);
+    const auto* response = std::get_if<pb::StatusResponse>(&asked);
+    if (response == nullptr)
+        return then<AuthStatus>(std::move(asked), [](const auto&) { return AuthStatus{}; });
+    const LogIndex applied{response->raftappliedindex()};
+    if (applied == last.holds_at && applied != LogIndex{}) return last;
+    if (!response->version().starts_with("3.4."))
+        return then<AuthStatus>(
+            call(*wire_->link, methods::auth_status, {}, until), [&](const auto& status) {
+                const LogIndex with_the_question{applied.value + 1};
+                return AuthStatus{status.authrevision(), status.enabled(), with_the_question};
+            });
+    return then<AuthStatus>(auth_revision_metric(wire_->url, wire_->tls, deadline),
+                            [&](std::uint64_t revision) -> Answer<AuthStatus> {
+                                // etcd logs each failed login, and disabling authentication would
+                                // raise the revision.
+                                if (last.enabled && revision == last.revision)
+                                    return AuthStatus{revision, true, applied};
+                                return then<AuthStatus>(
+                                    asks_for_users(*wire_->link, until), [&](bool enabled) {
+                                        return AuthStatus{revision, enabled, applied};
+                                    });
+                            });
 }
 
 Answer<Span> Client::lease_granted(std::int64_t lease, Span deadline) {

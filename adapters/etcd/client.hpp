@@ -30,6 +30,13 @@ struct Endpoint {
     std::string address = {};
 };
 
+// Tells whether users, roles or the switch for authentication have changed.
+struct AuthStatus {
+    std::uint64_t revision = 0;  // grows with each change, except when authentication is enabled
+    bool enabled = false;
+    LogIndex holds_at = {};  // this is still true while the member has applied so much; 0: unknown
+};
+
 struct Added {
     ListedMember member;
     MemberList list;  // after the change; the arguments of a joining member are made from it
@@ -115,6 +122,11 @@ class Client {
     Answer<Revision> repeat(const std::vector<Change>& changes, Span deadline);
     // Whether the key was at that revision exactly as this change left it.
     Answer<bool> holds(const Change& change, Span deadline);
+
+    // `last`: an earlier answer, or what a snapshot of this cluster holds. It spares an idle member
+    // the question, which is a write to its log. Refused: authentication is on and the caller is
+    // not root, or etcd 3.4 does not serve /metrics on its client port.
+    Answer<AuthStatus> auth_status(const AuthStatus& last, Span deadline);
 
     // The time to live that the lease was granted with; zero: it has ended.
     Answer<Span> lease_granted(std::int64_t lease, Span deadline);

@@ -52,6 +52,9 @@ inline constexpr Method<pb::LeaseGrantRequest, pb::LeaseGrantResponse> lease_gra
     "/etcdserverpb.Lease/LeaseGrant"};
 inline constexpr Method<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse> lease_time_to_live{
     "/etcdserverpb.Lease/LeaseTimeToLive"};
+inline constexpr Method<pb::AuthStatusRequest, pb::AuthStatusResponse> auth_status{
+    "/etcdserverpb.Auth/AuthStatus"};
+inline constexpr const char* authenticate = "/etcdserverpb.Auth/Authenticate";  // for its error
 // The answers of these are streams: use Link::read.
 inline constexpr Method<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> lease_keep_alive{
     "/etcdserverpb.Lease/LeaseKeepAlive"};
