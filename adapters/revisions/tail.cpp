@@ -8,8 +8,8 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
-#include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
+#include "adapters/revisions/deletion.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/packed.hpp"
 
@@ -143,13 +143,7 @@ struct Chain {
     Revision first() const { return snapshot->content.revision; }
     Revision last() const { return pieces.empty() ? first() : pieces.back().last; }
     Point at(Revision revision) const {
-        Point point{*snapshot, revision, snapshot->taken_at, {}};
-        Revision reached = first();
-        for (auto piece = pieces.begin(); reached < revision; ++piece) {
-            reached = piece->last;
-            point.complete_at = piece->complete_at;
-            point.pieces.push_back(*piece);
-        }
+        Point point = point_at({*snapshot, last(), {}, {}, pieces}, revision);
         if (is_cut && revision == last())
             point.note = "changes after revision " + std::to_string(revision.value) +
                          " are missing, so later changes cannot be used";
@@ -181,66 +175,6 @@ Chain chain_of(const std::vector<store::Object>& objects, const Manifest& snapsh
         return piece && piece->last > chain.last();
     });
     return chain;
-}
-
-// What the pieces of one snapshot say of a key.
-struct Fate {
-    Revision deleted;            // last; 0: never
-    std::optional<bool> exists;  // at their end; nullopt: they do not name the key
-};
-
-// The newest piece first.
-Result<Fate> fate_of(store::ObjectStore& store, std::vector<Piece> pieces, const std::string& key,
-                     const fs::path& private_key) {
-    std::reverse(pieces.begin(), pieces.end());
-    Fate fate;
-    for (const Piece& piece : pieces) {
-        std::optional<bool> exists;
-        LeaseTimes ignored;
-        const auto see = [&](const etcd::Change& change) {
-            if (change.key != key) return;
-            exists = !change.deletes;
-            if (change.deletes) fate.deleted = change.revision;
-        };
-        if (auto read = read_piece(store, piece, private_key, see, ignored); !read)
-            return tl::unexpected(read.error());
-        if (!fate.exists) fate.exists = exists;
-        if (fate.deleted != Revision{}) break;
-    }
-    return fate;
-}
-
-Result<bool> has_key(store::ObjectStore& store, const Manifest& snapshot, const std::string& key,
-                     const fs::path& private_key) {
-    const Scratch db(scratch_path(fs::temp_directory_path(), "key"));
-    if (auto got = fetch_snapshot(store, snapshot, db.path(), private_key); !got)
-        return tl::unexpected(got.error());
-    bool exists = false;
-    auto walked = disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
-        if (record.bucket == "key" && user_key(record.value) == key)
-            exists = !RecordKey(record.key).deletes;
-    });
-    if (!walked) return tl::unexpected(walked.error());
-    return exists;
-}
-
-// The last point at which the key existed. It may have been deleted between two chains, while no
-// backup ran: then the newer one begins without it.
-Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
-                                             const std::vector<Chain>& newest_first,
-                                             const std::string& key, const fs::path& private_key) {
-    bool is_gone_later = false;
-    for (const Chain& chain : newest_first) {
-        const auto fate = fate_of(store, chain.pieces, key, private_key);
-        if (!fate) return tl::unexpected(fate.error());
-        if (fate->deleted != Revision{} && !(is_gone_later && *fate->exists))
-            return chain.at(Revision{fate->deleted.value - 1});
-        const auto began_with_it = has_key(store, *chain.snapshot, key, private_key);
-        if (!began_with_it) return tl::unexpected(began_with_it.error());
-        if (is_gone_later && fate->exists.value_or(*began_with_it)) return chain.at(chain.last());
-        is_gone_later = !*began_with_it;
-    }
-    return std::optional<Point>();
 }
 
 // Of those chains of the newest cluster and epoch, the point of the latest time: a newer snapshot
@@ -345,8 +279,21 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs:
     return read ? reader.finish() : read;
 }
 
+Point point_at(const Point& stretch, Revision revision) {
+    Point point{stretch.snapshot, revision, stretch.snapshot.taken_at, {}};
+    Revision reached = stretch.snapshot.content.revision;
+    for (const Piece& piece : stretch.pieces) {
+        if (reached >= revision) break;
+        reached = piece.last;
+        point.complete_at = piece.complete_at;
+        point.pieces.push_back(piece);
+    }
+    if (revision == stretch.revision) point.note = stretch.note;
+    return point;
+}
+
 Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const Moment& moment,
-                         const fs::path& private_key) {
+                         const fs::path& private_key, const fs::path& workplace) {
     const auto& snapshots = listed.snapshots;
     std::vector<Chain> chains;
     for (auto snapshot = snapshots.rbegin(); snapshot != snapshots.rend(); ++snapshot)
@@ -355,13 +302,14 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
     const Point newest =
         *furthest(chains, [](const Chain& chain) { return chain.at(chain.last()); });
     if (!moment.deleted_key.empty()) {
-        const auto before = before_deletion(store, chains, moment.deleted_key, private_key);
+        std::vector<Point> past;
+        for (const Chain& chain : chains)
+            past.push_back(chain.at(chain.last()));
+        const auto before =
+            before_deletion(store, past, moment.deleted_key, private_key, workplace);
         if (!before) return tl::unexpected(before.error());
         if (*before) return **before;
-        return refused("contains no deletion of " + moment.deleted_key +
-                           "; its newest change is from " + utc_text(newest.complete_at) +
-                           ". If the key was deleted after that, omit --before-delete",
-                       "the store");
+        return tl::unexpected(no_deletion(moment.deleted_key, newest));
     }
     if (moment.time != Instant{}) {
         const auto point = furthest(chains, [&](const Chain& chain) {

@@ -57,7 +57,7 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece,
 struct Moment {
     Revision revision = {};
     Instant time = {};             // since the Unix epoch
-    std::string deleted_key = {};  // just before this key was deleted last
+    std::string deleted_key = {};  // or prefix: before its last deletion began (deletion.hpp)
     bool operator==(const Moment&) const = default;
 };
 
@@ -70,9 +70,14 @@ struct Point {
     std::vector<Piece> pieces = {};  // that lead from the snapshot to the revision
 };
 
+// The same snapshot with its changes up to an earlier revision, which is not before the snapshot's.
+Point point_at(const Point& stretch, Revision revision);
+
 // Refused: nothing in the store reaches this moment; the message names what is nearest.
+// `workplace`: as in before_deletion.
 Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const Moment& moment,
-                         const std::filesystem::path& private_key);
+                         const std::filesystem::path& private_key,
+                         const std::filesystem::path& workplace = {});
 
 // Writes the plain snapshot of etcd as it would have been taken at this revision. `changes`: a
 // database for what came after the snapshot, which then stays as it is (compact.hpp takes both).

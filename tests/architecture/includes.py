@@ -39,7 +39,7 @@ ARROWS = {
     "adapters/pki": EDGE + ["adapters/local"],
     "adapters/process": EDGE,
     "adapters/revisions": EDGE + ["adapters/disk", "adapters/etcd", "adapters/pki", "adapters/sql",
-                                  "adapters/store"],
+                                  "adapters/store", "core/rules"],
     "adapters/sql": EDGE,
     "adapters/store": EDGE + ["adapters/http"],
     "adapters/vcluster": EDGE + ["adapters/host"],

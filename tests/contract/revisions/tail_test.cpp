@@ -229,6 +229,64 @@ TEST_F(Tail, FindsADeletionThatHappenedWhileNoBackupRan) {
     EXPECT_FALSE(find({.deleted_key = "the end"})) << "it still exists";
 }
 
+// A Kubernetes object as the API server stores it: an envelope with the metadata alone.
+std::string stored_object(bool is_terminating) {
+    const auto field = [](char tag, const std::string& bytes) {
+        return std::string{tag, static_cast<char>(bytes.size())} + bytes;
+    };
+    const std::string timestamp = is_terminating ? field('\x4A', "\x08\x01") : "";
+    return std::string("k8s\0", 4) + field('\x12', field('\x0A', field('\x2A', "uid") + timestamp));
+}
+
+TEST_F(Tail, FindsTheStateBeforeADeletionTimestampWasSet) {
+    const std::map<std::string, std::pair<std::string, std::string>> objects = {
+        {"/registry/namespaces/prod", {stored_object(false), stored_object(true)}},
+        {"/registry/example.com/widgets/prod/a",
+         {R"({"metadata":{"deletionTimestamp":null}})",
+          R"({"metadata":{"deletionTimestamp":"2026-12-22T14:03:00Z"}})"}}};
+    for (const auto& [key, values] : objects)
+        must(client().put(key, values.first, patience));
+    const Manifest first = snapshot();
+    std::map<std::string, Revision> marked;
+    for (const auto& [key, values] : objects)
+        marked[key] = must(client().put(key, values.second, patience));
+    follow(first, 10);
+    const Manifest second = snapshot();
+    for (const auto& [key, values] : objects) {
+        must(client().put(key, values.second, patience));
+        must(client().erase(key, patience));
+    }
+    follow(second, 10);
+    for (const auto& [key, revision] : marked)
+        EXPECT_EQ(find({.deleted_key = key})->revision.value, revision.value - 1) << key;
+}
+
+TEST_F(Tail, DoesNotGuessWhenTheDeletionOfAnEncryptedNamespaceBegan) {
+    const std::string key = "/registry/namespaces/prod";
+    must(client().put(key, "k8s:enc:aescbc:v1:key1:active", patience));
+    const Manifest first = snapshot();
+    must(client().put(key, "k8s:enc:aescbc:v1:key1:terminating", patience));
+    must(client().erase(key, patience));
+    follow(first, 10);
+    const auto found = find({.deleted_key = key});
+    ASSERT_FALSE(found);
+    EXPECT_NE(found.error().what.find("encrypted at rest"), std::string::npos);
+}
+
+TEST_F(Tail, TakesANameAsAPrefixOnlyIfNoKeyHasIt) {
+    for (const char* key : {"/app/a", "/app/ab", "/app/b"})
+        must(client().put(key, "value", patience));
+    const Manifest first = snapshot();
+    const Revision began = must(client().erase("/app/ab", patience));
+    snapshot();  // beside the continuous backup, which goes on
+    write(3);
+    must(client().erase("/app/b", patience));
+    follow(first, 10);
+    for (const char* prefix : {"/app/", "/app"})
+        EXPECT_EQ(find({.deleted_key = prefix})->revision.value, began.value - 1) << prefix;
+    EXPECT_FALSE(find({.deleted_key = "/app/a"})) << "it still exists";
+}
+
 TEST_F(Tail, EndsBeforeAPieceThatIsMissing) {
     write(5);
     const Manifest first = snapshot();
