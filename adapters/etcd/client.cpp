@@ -565,6 +565,39 @@ Answer<std::vector<std::string>> Client::keys(const std::string& prefix, Span de
     });
 }
 
+Answer<std::vector<StoredKey>> Client::range(const std::string& first, const std::string& last,
+                                             std::int64_t limit, Span deadline) {
+    pb::RangeRequest request;
+    request.set_key(first);
+    request.set_range_end(last + '\0');
+    request.set_limit(limit);
+    return then<std::vector<StoredKey>>(
+        call(*wire_->link, methods::range, request, deadline_after(deadline)),
+        [](const auto& response) {
+            std::vector<StoredKey> found;
+            for (const pb::KeyValue& one : response.kvs())
+                found.push_back({one.key(), one.value(), one.lease(),
+                                 Revision{one.create_revision()}, Revision{one.mod_revision()}});
+            return found;
+        });
+}
+
+Answer<bool> Client::compare_and_put(const std::vector<StoredKey>& keys, Span deadline) {
+    pb::TxnRequest request;
+    for (const StoredKey& one : keys) {
+        pb::Compare& compare = *request.add_compare();
+        compare.set_target(pb::Compare::MOD);
+        compare.set_key(one.key);
+        compare.set_mod_revision(one.modified.value);
+        pb::PutRequest& write = *request.add_success()->mutable_request_put();
+        write.set_key(one.key);
+        write.set_value(one.value);
+        write.set_lease(one.lease);
+    }
+    return then<bool>(call(*wire_->link, methods::txn, request, deadline_after(deadline)),
+                      [](const auto& response) { return response.succeeded(); });
+}
+
 Answer<Bytes> Client::snapshot(const std::filesystem::path& to, Span deadline) {
     auto file = SnapshotFile::create(to);
     if (!file) return not_done<Bytes>(not_written(file.error()));

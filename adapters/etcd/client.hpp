@@ -54,6 +54,15 @@ struct Change {
     bool operator==(const Change&) const = default;
 };
 
+// A key with its value, as a member has it now.
+struct StoredKey {
+    std::string key;
+    std::string value;
+    std::int64_t lease = 0;  // 0: none
+    Revision created = {};
+    Revision modified = {};
+};
+
 class Client {
   public:
     // Refused: a malformed URL, https without `tls`, unreadable files. Does not connect yet.
@@ -135,6 +144,14 @@ class Client {
 
     // In order. Refused when there are more than `keys_max`.
     Answer<std::vector<std::string>> keys(const std::string& prefix, Span deadline);
+
+    // The first `limit` keys from `first` up to and including `last`, in order. Refused with
+    // Refusal::not_possible also when their values exceed the largest answer.
+    Answer<std::vector<StoredKey>> range(const std::string& first, const std::string& last,
+                                         std::int64_t limit, Span deadline);
+    // Writes all keys in one transaction if each was last written at its `modified`, where 0 means
+    // that it does not exist. False: one was not, and nothing was written.
+    Answer<bool> compare_and_put(const std::vector<StoredKey>& keys, Span deadline);
 
     // Writes the database to a file, which appears only when it is complete and on disk. Only one
     // call at a time may write to a path.
