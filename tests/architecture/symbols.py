@@ -24,6 +24,8 @@ ALLOWED = [
     r"std::__throw_(length_error|logic_error|out_of_range|out_of_range_fmt|bad_alloc|bad_array_new_length|bad_variant_access|bad_optional_access)\(.*\)",
     r"std::__glibcxx_assert_fail\(.*\)|std::__replacement_assert\(.*\)",
     r"std::(bad_variant_access|exception|type_info|bad_cast)::.*|(vtable|typeinfo|typeinfo name) for std::(bad_variant_access|exception|bad_cast).*",
+    # maps and sets: they iterate in the order of their keys
+    r"std::_Rb_tree_\w+\(.*\)",
     # programmer errors: the program ends. MSM asserts; variants abort where exceptions are off.
     r"abort|__assert_fail",
     r"fprintf|fputs|fwrite|stderr|__fprintf_chk|fputc",
@@ -32,8 +34,7 @@ ALLOWED = [
 ]
 # The simulator may use these as well. No containers that iterate by hash: their order may depend on addresses.
 ALLOWED_TO_SIM = [
-    # ordered containers: they iterate in the order of keys or of insertion
-    r"std::_Rb_tree_\w+\(.*\)",
+    # lists: they iterate in the order of insertion
     r"std::__detail::_List_node_base::_M_\w+\(.*\)",
     # text in memory: scenarios are read, lives are printed
     r"((VTT|vtable) for )?std::(__cxx11::)?basic_([io]?stringstream|stringbuf|ios|streambuf)<char.*",
