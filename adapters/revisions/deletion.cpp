@@ -112,7 +112,7 @@ struct DeletionSearch {
         });
     }
 
-    Point point(HistoryPosition position) const {
+    Point point(RestorePosition position) const {
         return point_at(newest_first[histories.size() - 1 - position.history], position.revision);
     }
 };

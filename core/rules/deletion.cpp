@@ -9,11 +9,11 @@ namespace quorate {
 namespace {
 
 // The first state that has a key's current value. nullopt: the oldest snapshot has it already.
-using WrittenAt = std::optional<HistoryPosition>;
+using WrittenAt = std::optional<RestorePosition>;
 
 // The change with which a key stopped being live.
 struct DeletionStart {
-    HistoryPosition before;
+    RestorePosition before;
     WrittenAt written;
     Instant at;
     bool has_lease;
@@ -31,7 +31,7 @@ class DeletionFinder {
 
     // What differs between the end of one history and the next snapshot changed while no backup
     // ran.
-    void cross_gap(HistoryPosition end, std::size_t index, const KeyHistory& next) {
+    void cross_gap(RestorePosition end, std::size_t index, const KeyHistory& next) {
         std::map<std::string_view, LiveKey> after;
         for (const KeyVersion& version : next.snapshot) {
             if (version.state != KeyState::live) continue;
@@ -39,7 +39,7 @@ class DeletionFinder {
             const bool is_same =
                 known != live_.end() && known->second.version->digest == version.digest;
             after[version.key] =
-                is_same ? known->second : LiveKey{&version, HistoryPosition{index, Revision{}}};
+                is_same ? known->second : LiveKey{&version, RestorePosition{index, Revision{}}};
         }
         for (const auto& [key, known] : live_)
             if (!after.contains(key)) note(known, end, next.taken_at, true);
@@ -48,7 +48,7 @@ class DeletionFinder {
 
     void apply(std::size_t index, const KeyVersion& change) {
         if (change.state == KeyState::live) {
-            live_[change.key] = {&change, HistoryPosition{index, change.revision}};
+            live_[change.key] = {&change, RestorePosition{index, change.revision}};
             return;
         }
         const auto known = live_.find(change.key);
@@ -65,7 +65,7 @@ class DeletionFinder {
         WrittenAt written;
     };
 
-    void note(const LiveKey& key, HistoryPosition before, Instant at, bool is_in_gap) {
+    void note(const LiveKey& key, RestorePosition before, Instant at, bool is_in_gap) {
         starts.push_back(
             {before, key.written, at, key.version->has_lease, key.version->is_opaque, is_in_gap});
     }

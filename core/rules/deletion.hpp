@@ -40,16 +40,16 @@ struct KeyHistory {
 };
 
 // A state that can be restored.
-struct HistoryPosition {
+struct RestorePosition {
     std::size_t history = 0;  // index into the argument of `deletion_runs`
     Revision revision = {};
-    auto operator<=>(const HistoryPosition&) const = default;
+    auto operator<=>(const RestorePosition&) const = default;
 };
 
 // Deletions that count as one. At `before`, each of their keys is live and has the last value that
 // it had before its own deletion began.
 struct DeletionRun {
-    HistoryPosition before;
+    RestorePosition before;
     Instant began_at = {};
     Instant ended_at = {};
     std::size_t keys = 0;

@@ -77,7 +77,7 @@ TEST(Deletion, BetweenTwoHistoriesFollowsTheEndOfTheOlder) {
     for (const char* later : {"", "~a"}) {
         const auto runs = deletion_runs({key_history("+a", "+a"), key_history(later, "", 20)});
         ASSERT_EQ(runs.size(), 1U);
-        EXPECT_EQ(runs[0].before, (HistoryPosition{0, Revision{11}}));
+        EXPECT_EQ(runs[0].before, (RestorePosition{0, Revision{11}}));
         EXPECT_TRUE(runs[0].is_in_gap);
     }
 }
@@ -86,7 +86,7 @@ TEST(Deletion, MayBeginBeforeTheSnapshotThatItFollowsClosely) {
     EXPECT_TRUE(deletion_runs({key_history("+b", "-b")})[0].may_begin_earlier);
     EXPECT_FALSE(deletion_runs({key_history("+b", "... -b")})[0].may_begin_earlier);
     const auto runs = deletion_runs({key_history("+ab", "-a"), key_history("+b", "-b", 11)});
-    EXPECT_EQ(runs[0].before, (HistoryPosition{0, Revision{10}}));
+    EXPECT_EQ(runs[0].before, (RestorePosition{0, Revision{10}}));
 }
 
 }  // namespace
