@@ -16,6 +16,7 @@ core_rules = static_library('core_rules',
   'rules/membership_plan.cpp', 'rules/readiness.cpp', 'rules/record_edits.cpp', 'rules/space.cpp', 'rules/version_gate.cpp',
   'rules/volume_table.cpp', 'rules/waking.cpp', 'rules/losses.cpp',
   'rules/deletion.cpp',
+  'rules/backup_choice.cpp', 'rules/backup_retention.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 

@@ -1,0 +1,83 @@
+// Which backup a restore takes from a store that may hold several clusters, forks of them, and
+// snapshots with wrong dates. The answer is the past of exactly one cluster, or the reason why a
+// person must choose.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/rules/stored_backup.hpp"
+
+namespace quorate {
+
+// An empty field leaves the choice open.
+struct BackupRequest {
+    BackupOwner asker = {};     // the cluster that is to be restored, if it still knows itself
+    std::string cluster = {};   // a name, or at least eight characters of a lineage
+    std::string timeline = {};  // in hex
+    std::vector<std::string> signers = {};  // only what these public keys signed is accepted
+    std::string snapshot = {};              // only this one, with the changes after it
+};
+
+// The part of a stored backup that belongs to the wanted past.
+struct Stretch {
+    std::size_t backup = 0;  // its index
+    Revision until;
+    std::size_t age = 0;  // of its timeline: 0 is the newest
+    bool operator==(const Stretch&) const = default;
+};
+
+// Never empty. The first stretch ends with the newest state. The past has the timelines that the
+// cluster ran on, each to its end, and then those of other clusters up to where it forked.
+using Past = std::vector<Stretch>;
+
+struct Undecided {
+    enum class Why {
+        no_backup,         // the store has none
+        no_match,          // none is the cluster, timeline or snapshot that was named
+        not_signed,        // none is signed by the keys that were given
+        several_clusters,  // or several forks of one
+        new_cluster,       // the asker is empty, or took the name of another cluster in the store
+        went_back,         // a later snapshot has an earlier state
+        other_signer,      // a later state of this cluster is signed by a key that was not given
+    };
+    Why why = Why::no_backup;
+    std::vector<std::size_t> candidates = {};  // the newest backup of each
+};
+
+std::variant<Past, Undecided> choose_past(std::span<const StoredBackup> store,
+                                          const BackupRequest& request);
+
+// The state that the cluster had at this time, or the nearest before it; nullopt: there is none.
+std::optional<Stretch> state_at(std::span<const StoredBackup> store, const Past& past, Instant at);
+// nullopt: no stretch has exactly this revision.
+std::optional<Stretch> state_at(std::span<const StoredBackup> store, const Past& past, Revision at);
+
+// Whether another snapshot shows that users or roles had changed before this state.
+bool has_stale_users(std::span<const StoredBackup> store, const Stretch& state);
+
+// The ancestry of a timeline that begins with this state.
+std::vector<Fork> fork_from(std::span<const StoredBackup> store, const Stretch& state);
+// The same for a parent that is not read from a store.
+std::vector<Fork> with_parent(const Fork& parent, std::vector<Fork> its_ancestry);
+
+// StoredBackup::behind for a new snapshot. `store`: as it was before the snapshot was begun.
+HistoryPosition later_state_of(std::span<const StoredBackup> store, const BackupOwner& owner,
+                               Revision snapshot);
+
+// The newest backup of each cluster that has ever held a key. A new, empty cluster must not begin
+// to use the store unless a person says so: it may stand where one of these was to be restored.
+std::vector<std::size_t> clusters_with_data(std::span<const StoredBackup> store);
+
+// Of two backups of one cluster: whether `later` ends with the later state.
+bool ends_later(const StoredBackup& later, const StoredBackup& earlier);
+
+// Whether `one` was taken after the store held `newest`, and has an earlier state all the same.
+// Which of them a person wants cannot be known.
+bool went_back(const StoredBackup& one, const StoredBackup& newest);
+
+}  // namespace quorate
