@@ -68,4 +68,30 @@ inline std::optional<Instant> parse_utc(std::string text) {
     return Instant{at.time_since_epoch().count()};
 }
 
+// Any time of RFC 3339, such as "2026-11-21T08:46:57.5+01:00", and what parse_utc reads.
+inline std::optional<Instant> parse_rfc3339(std::string text) {
+    for (char& c : text)
+        c = c == 't' || c == ' ' ? 'T' : c == 'z' ? 'Z' : c;
+    Span offset;
+    const std::size_t zone = text.find_first_of("+-", text.find('T'));
+    if (zone != std::string::npos) {
+        unsigned hour = 0;
+        unsigned minute = 0;
+        int end = 0;
+        if (std::sscanf(text.c_str() + zone + 1, "%2u:%2u%n", &hour, &minute, &end) != 2 ||
+            end != 5 || text.size() != zone + 6 || hour > 23 || minute > 59)
+            return std::nullopt;
+        offset = minutes(hour * 60 + minute) * (text[zone] == '-' ? -1 : 1);
+        text = text.substr(0, zone) + "Z";
+    }
+    if (const std::size_t dot = text.find('.'); dot != std::string::npos && text.back() == 'Z') {
+        const std::string digits = text.substr(dot + 1, text.size() - dot - 2);
+        if (digits.empty() || digits.find_first_not_of("0123456789") != std::string::npos)
+            return std::nullopt;
+        text = text.substr(0, dot + 1) + (digits + "00").substr(0, 3) + "Z";
+    }
+    const auto local = parse_utc(text);
+    return local ? std::optional(*local - offset) : std::nullopt;
+}
+
 }  // namespace quorate

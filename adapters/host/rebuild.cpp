@@ -10,6 +10,8 @@
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
 #include "adapters/host/private_etcd.hpp"
+#include "adapters/revisions/manifest.hpp"
+#include "core/rules/backup_choice.hpp"
 
 namespace quorate::host {
 namespace {
@@ -62,6 +64,7 @@ class Rebuilding {
                                 {"--force-new-cluster"}},
                                deadline_);
         if (!forced) return tl::unexpected(forced.error());
+        former_timeline_ = (*forced)->client().status(deadline_).cluster_id;
         const fs::path snapshot = work() / "snapshot.db";
         const auto saved = (*forced)->client().snapshot(snapshot, deadline_);
         const auto* refused = std::get_if<Refused>(&saved);
@@ -78,16 +81,36 @@ class Rebuilding {
         return {};
     }
 
+    // The new timeline begins where the survivor's data ends.
+    Result<std::string> ancestry() const {
+        const auto known = disk::read_identity(volume_);
+        if (!known) return tl::unexpected(known.error());
+        if (!*known) return refused("the volume has no identity file", volume_.root);
+        const auto content = revisions::read_content(work() / "snapshot.db");
+        if (!content) return tl::unexpected(content.error());
+        const BackupOwner parent{(*known)->lineage, (*known)->epoch, former_timeline_};
+        return revisions::ancestry_record(
+            parent.lineage, command_.epoch,
+            with_parent({parent, content->revision, content->revision},
+                        revisions::ancestry_in(content->ancestry, parent.lineage, parent.epoch)));
+    }
+
     Result<void> restore() {
+        const auto record = ancestry();
+        if (!record) return tl::unexpected(record.error());
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         // A watch that continues from a former revision fails visibly (S8).
-        const auto done = restore_compacted(
-            *tool,
-            {work() / "without-keys.db", restored(), config_.places.rebuild_log, command_.name,
-             command_.peer_url, command_.token},
-            {work() / "snapshot.db", Revision{}, static_cast<std::int64_t>(command_.bump.value)},
-            deadline_);
+        const auto done =
+            restore_compacted(*tool,
+                              {work() / "without-keys.db", restored(), config_.places.rebuild_log,
+                               command_.name, command_.peer_url, command_.token},
+                              {work() / "snapshot.db",
+                               Revision{},
+                               static_cast<std::int64_t>(command_.bump.value),
+                               {},
+                               *record},
+                              deadline_);
         return done ? Result<void>() : tl::unexpected(done.error());
     }
 
@@ -116,6 +139,7 @@ class Rebuilding {
     const RebuildEtcd& command_;
     Span deadline_;
     disk::Volume volume_;
+    ClusterId former_timeline_;
 };
 
 }  // namespace

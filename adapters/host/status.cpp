@@ -250,6 +250,7 @@ Json view_json(const State& state, const StatusExtras& extras) {
     const Facts& facts = state.facts;
     Json view = {{"event", state.seq.value},
                  {"lineage", facts.record ? Json(facts.record->lineage.value) : Json()},
+                 {"home", facts.record ? facts.record->home : ""},
                  {"epoch", facts.record ? Json(facts.record->epoch.value) : Json()},
                  {"stage", facts.record ? Json(name_of(facts.record->stage)) : Json()},
                  {"record_revision", facts.record ? facts.record->revision.value : 0},

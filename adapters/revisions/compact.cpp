@@ -9,6 +9,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 
@@ -19,7 +20,8 @@ namespace {
 // before 3.7 does not start with the storageVersion of 3.7.
 bool is_of_former_cluster(const disk::DbRecord& record) {
     return record.bucket == "alarm" || record.bucket == "cluster" || record.bucket == "members" ||
-           record.bucket == "members_removed" || record.key == "storageVersion";
+           record.bucket == "members_removed" || record.bucket == ancestry_bucket ||
+           record.key == "storageVersion";
 }
 
 bool switches_authentication_on(const disk::DbRecord& record) {
@@ -95,6 +97,7 @@ Result<Compacted> Compaction::write_without_keys(const std::filesystem::path& to
     });
     if (!read) return tl::unexpected(read.error());
     const Compacted done = rest.finish();
+    if (!from_.ancestry.empty()) writer.keep({ancestry_bucket, ancestry_key, from_.ancestry});
     writer.compact(Revision{last.value + from_.beyond});
     if (auto written = writer.finish(); !written) return tl::unexpected(written.error());
     return done;

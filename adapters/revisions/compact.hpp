@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct ToCompact {
     Revision served;                     // the newest that clients may have seen
     std::int64_t beyond = 0;             // the store begins so far after that and its own newest
     std::filesystem::path changes = {};  // after the snapshot, by fetch_point(); it may be missing
+    std::string ancestry = {};           // the record for the new timeline (manifest.hpp)
 };
 
 struct Compacted {

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "adapters/disk/bbolt.hpp"
+#include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::revisions {
@@ -70,6 +72,15 @@ std::string encryption_of(std::string_view value) {
     return std::string(provider) + " " + std::string(rest.substr(0, rest.find(':')));
 }
 
+void note_other_record(const disk::DbRecord& record, Content& content) {
+    if (record.bucket == ancestry_bucket && record.key == ancestry_key)
+        content.ancestry = record.value;
+    if (record.bucket != "auth") return;
+    if (record.key == "authEnabled") content.auth.enabled = record.value == "\1";
+    if (record.key == "authRevision" && record.value.size() == 8)
+        content.auth.revision = disk::load_be64(record.value);
+}
+
 using Visit = std::function<void(const RecordKey& key, std::string_view value)>;
 
 Result<void> each_record(const std::filesystem::path& db, const Visit& visit) {
@@ -107,7 +118,7 @@ Result<Content> read_content(const std::filesystem::path& db) {
     };
     auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (is_compact_revision(record)) raise(RecordKey(record.value));
-        if (record.bucket != "key") return;
+        if (record.bucket != "key") return note_other_record(record, content);
         const RecordKey key(record.key);
         raise(key);
         newest.add(key, record.value);

@@ -11,6 +11,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/revisions/log_hash.hpp"
 #include "core/base/ids.hpp"
+#include "core/rules/stored_backup.hpp"
 
 namespace quorate::revisions {
 
@@ -18,6 +19,8 @@ struct Content {
     Revision revision{1};       // the newest, also when its record was compacted away
     std::uint64_t keys = 0;     // that exist at this revision
     std::uint64_t records = 0;  // every kept revision of every key
+    AuthState auth = {};
+    std::string ancestry = {};  // its record (manifest.hpp); empty: it was never restored
 };
 
 // Refused: the file is damaged or is no database of etcd.

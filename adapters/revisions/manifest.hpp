@@ -1,7 +1,9 @@
-// The manifest of a snapshot as JSON.
+// The manifest of a snapshot as JSON, and the record in which a restored database keeps where its
+// timeline began.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "adapters/revisions/snapshot.hpp"
 
@@ -11,7 +13,21 @@ std::string manifest_object(const std::string& snapshot);  // its name
 
 std::string to_json(const Manifest& manifest);
 
-// Refused: the message names the field. `where`: the object that holds the text.
+// Sets `signer` and `signature`, which covers all other fields. An empty key changes nothing.
+Result<void> sign(Manifest& manifest, const pki::SigningKey& key);
+
+// A manifest that names a signer is returned only if the signature holds. Refused: the message
+// names the field. `where`: the object that holds the text.
 Result<Manifest> parse_manifest(const std::string& text, const std::string& where);
+
+// The ancestry lies in the database itself, so that it reaches every member with the data and is in
+// every snapshot. etcd copies a bucket that it does not know, and does not hash it.
+inline constexpr std::string_view ancestry_bucket = "quorate";
+inline constexpr std::string_view ancestry_key = "ancestry";
+
+// The value of that record for the timeline with this lineage and epoch.
+std::string ancestry_record(const Lineage& lineage, Epoch epoch, const std::vector<Fork>& ancestry);
+// Empty: the record is damaged, or is of another timeline because another tool moved the data.
+std::vector<Fork> ancestry_in(const std::string& record, const Lineage& lineage, Epoch epoch);
 
 }  // namespace quorate::revisions

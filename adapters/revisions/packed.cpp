@@ -1,5 +1,6 @@
 #include "adapters/revisions/packed.hpp"
 
+#include <algorithm>
 #include <memory>
 
 #include "adapters/base/sha256.hpp"
@@ -8,6 +9,44 @@
 
 namespace quorate::revisions {
 namespace {
+
+// A skippable frame (RFC 8878, 3.1.2) of 64 bytes.
+constexpr std::string_view signature_frame("\x51\x2a\x4d\x18\x40\0\0\0", 8);
+
+// The name binds the object to its snapshot and to its place among the others.
+std::string signed_part_of(const std::string& object, const std::string& sha256) {
+    return "quorate object\n" + object + "\n" + sha256;
+}
+
+Result<void> read_bounded(store::ObjectStore& store, const Packed& packed, const store::Sink& to) {
+    std::uint64_t size = 0;
+    return store.read(packed.object, [&](std::string_view bytes) -> Result<void> {
+        size += bytes.size();
+        if (size > packed.stored_max) return refused("is damaged: it is too large", packed.object);
+        return to(bytes);
+    });
+}
+
+// Gives the object without its signature, and nothing unless that holds.
+Result<void> read_signed(store::ObjectStore& store, const Packed& packed, const store::Sink& to) {
+    std::string whole;
+    auto read = read_bounded(store, packed, [&](std::string_view bytes) {
+        whole += bytes;
+        return Result<void>();
+    });
+    if (!read) return read;
+    const std::size_t frame_size = signature_frame.size() + pki::signature_size;
+    const std::string_view body(whole.data(), whole.size() - std::min(whole.size(), frame_size));
+    const std::string_view frame = std::string_view(whole).substr(body.size());
+    Sha256 hash;
+    hash.add(body);
+    if (!frame.starts_with(signature_frame) ||
+        !pki::is_signed_by(packed.signer, signed_part_of(packed.object, hex_of(hash.finish())),
+                           frame.substr(signature_frame.size())))
+        return refused("is damaged or forged: it lacks the signature of its snapshot's key",
+                       packed.object);
+    return to(body);
+}
 
 Result<void> pack(const Give& give, const store::Sink& to) {
     store::Packer packer(to);
@@ -29,7 +68,8 @@ Result<void> pack_and_encrypt(const Give& give, const std::vector<std::string>& 
 }  // namespace
 
 Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
-                          const std::vector<std::string>& public_keys, const Give& give) {
+                          const std::vector<std::string>& public_keys, const Give& give,
+                          const pki::SigningKey& key) {
     auto upload = store.create(name);
     if (!upload) return tl::unexpected(upload.error());
     Sha256 hash;
@@ -42,8 +82,15 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
     const auto put =
         public_keys.empty() ? pack(give, sink) : pack_and_encrypt(give, public_keys, sink);
     if (!put) return tl::unexpected(put.error());
-    if (auto finished = (*upload)->finish(); !finished) return tl::unexpected(finished.error());
     stored.sha256 = hex_of(hash.finish());
+    if (!key.pem.empty()) {
+        const auto signature = pki::sign(key, signed_part_of(name, stored.sha256));
+        if (!signature) return tl::unexpected(signature.error());
+        const std::string frame = std::string(signature_frame) + *signature;
+        if (auto added = (*upload)->write(frame); !added) return tl::unexpected(added.error());
+        stored.size += frame.size();
+    }
+    if (auto finished = (*upload)->finish(); !finished) return tl::unexpected(finished.error());
     return stored;
 }
 
@@ -51,7 +98,14 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to) {
     if (packed.encrypted && private_key.empty())
         return refused("is encrypted; specify the private key file with --identity", packed.object);
-    store::Unpacker unpacker(to);
+    std::uint64_t unpacked = 0;
+    store::Unpacker unpacker([&](std::string_view bytes) -> Result<void> {
+        unpacked += bytes.size();
+        if (unpacked <= packed.unpacked_max) return to(bytes);
+        return refused("is damaged: it unpacks to more than the " +
+                           std::to_string(packed.unpacked_max) + " bytes that it may have",
+                       packed.object);
+    });
     const store::Sink unpack = [&](std::string_view bytes) { return unpacker.write(bytes); };
     std::unique_ptr<store::ProgramFilter> age;
     if (packed.encrypted) {
@@ -61,10 +115,12 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
         age = std::move(*started);
     }
     Sha256 hash;
-    auto read = store.read(packed.object, [&](std::string_view bytes) {
+    const store::Sink take = [&](std::string_view bytes) {
         if (!packed.sha256.empty()) hash.add(bytes);
         return age ? age->write(bytes) : unpack(bytes);
-    });
+    };
+    auto read = packed.signer.empty() ? read_bounded(store, packed, take)
+                                      : read_signed(store, packed, take);
     const auto damaged = [&](const Failure& failure) {
         return refused("is damaged: " + failure.what, packed.object);
     };

@@ -1,4 +1,6 @@
-// Objects of a store that are compressed with zstd and, if wanted, encrypted with age.
+// Objects of a store that are compressed with zstd and, if wanted, encrypted with age. A snapshot
+// is authenticated by the hash in its manifest. An object without a manifest of its own ends with a
+// signature, in a frame that zstd skips.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +10,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/store/object_store.hpp"
 
 namespace quorate::revisions {
@@ -19,16 +22,23 @@ struct Stored {
 };
 
 using Give = std::function<Result<void>(const store::Sink& to)>;
-// Stores what `give` writes. `public_keys`: of age or SSH; none: it is not encrypted.
+// Stores what `give` writes. `public_keys`: of age or SSH; none: it is not encrypted. `key`: signs
+// the object's name and bytes; empty: it is not signed.
 Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
-                          const std::vector<std::string>& public_keys, const Give& give);
+                          const std::vector<std::string>& public_keys, const Give& give,
+                          const pki::SigningKey& key = {});
 
 struct Packed {
     std::string object;
     bool encrypted = false;
-    std::string sha256 = {};  // in hex; empty: not known
+    std::string sha256;              // in hex; empty: not known
+    std::uint64_t unpacked_max = 0;  // in bytes
+    std::uint64_t stored_max = 0;    // in bytes
+    // The public key of the signature at its end; empty: none is demanded. Then the whole object
+    // is held in memory, because nothing is unpacked before the signature holds.
+    std::string signer = {};
 };
-// Refused: it is damaged, or encrypted and the key does not fit.
+// Refused: it is damaged, forged or too large, or it is encrypted and the key does not fit.
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to);
 

@@ -20,6 +20,13 @@ std::string_view text_of(std::string_view record, std::uint32_t number) {
     return {};
 }
 
+std::int64_t number_of(std::string_view record, std::uint32_t number) {
+    disk::ProtoReader reader(record);
+    for (disk::ProtoField field; reader.next(field);)
+        if (field.number == number) return static_cast<std::int64_t>(field.value);
+    return 0;
+}
+
 }  // namespace
 
 RecordKey::RecordKey(std::string_view bytes)
@@ -43,12 +50,8 @@ std::string RecordKey::bytes() const {
 std::string_view user_key(std::string_view record) { return text_of(record, 1); }
 std::string_view user_value(std::string_view record) { return text_of(record, 5); }
 
-std::int64_t lease_of(std::string_view record) {
-    disk::ProtoReader reader(record);
-    for (disk::ProtoField field; reader.next(field);)
-        if (field.number == 6) return static_cast<std::int64_t>(field.value);
-    return 0;
-}
+std::int64_t version_of(std::string_view record) { return number_of(record, 4); }
+std::int64_t lease_of(std::string_view record) { return number_of(record, 6); }
 
 std::string record_of(const KeyValue& fields) {
     constexpr std::size_t tags_and_numbers = 6 * (1 + 10);  // at most

@@ -34,7 +34,8 @@ struct RecordKey {
 // Fields of a record, which is etcd's KeyValue (api/mvccpb/kv.proto).
 std::string_view user_key(std::string_view record);
 std::string_view user_value(std::string_view record);
-std::int64_t lease_of(std::string_view record);  // 0: none
+std::int64_t lease_of(std::string_view record);    // 0: none
+std::int64_t version_of(std::string_view record);  // 1: it creates its key
 struct KeyValue {
     std::string_view key;
     std::string_view value = {};

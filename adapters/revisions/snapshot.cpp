@@ -1,6 +1,7 @@
 #include "adapters/revisions/snapshot.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <memory>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/packed.hpp"
 #include "adapters/revisions/tail.hpp"
+#include "core/rules/backup_choice.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -25,6 +27,8 @@ constexpr std::string_view data_suffix = ".db.zst";
 constexpr std::string_view encrypted_suffix = ".db.zst.age";
 constexpr std::string_view manifest_suffix = ".json";
 constexpr std::string_view drill_suffix = ".drill";
+constexpr std::string_view users_suffix = ".users";
+constexpr std::string_view torn_suffix = ".part";
 constexpr std::size_t manifest_max = 64 << 10;
 
 // Long enough for the largest database that etcd recommends, 8 GiB, over a slow network.
@@ -124,17 +128,46 @@ Result<void> check_data(const Manifest& manifest, const std::vector<store::Objec
                    name);
 }
 
-// Data without its manifest, or the rest of an upload that was killed.
-bool is_unfinished(std::string object, const std::vector<store::Object>& all) {
-    constexpr std::string_view half = ".part";
-    const bool is_half = object.ends_with(half);
-    if (is_half) object.resize(object.size() - half.size());
-    for (const std::string_view suffix : {data_suffix, encrypted_suffix, manifest_suffix}) {
-        if (!object.ends_with(suffix)) continue;
-        object.resize(object.size() - suffix.size());
-        return is_half || find(all, manifest_object(object)) == nullptr;
-    }
-    return false;
+// Whether Quorate writes an object of this name for the snapshot, or leaves one when it is killed.
+bool belongs_to(std::string_view object, const std::string& snapshot) {
+    if (object.ends_with(torn_suffix)) object.remove_suffix(torn_suffix.size());
+    if (!object.starts_with(snapshot + ".")) return false;
+    const std::string_view rest = object.substr(snapshot.size());
+    return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
+           rest.ends_with(drill_suffix) || rest.ends_with(users_suffix) ||
+           piece_of(std::string(object), snapshot);
+}
+
+bool is_unfinished(const std::string& object, const std::vector<store::Object>& all) {
+    const auto snapshot = snapshot_of(object);
+    return snapshot && belongs_to(object, snapshot->name) &&
+           find(all, manifest_object(snapshot->name)) == nullptr;
+}
+
+// What the store holds before a snapshot is begun. A key that may only write is enough for a
+// snapshot; then nothing is known.
+Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protection& protection) {
+    const auto listed = list_snapshots(store);
+    if (!listed && listed.error().kind != FailureKind::refused)
+        return tl::unexpected(listed.error());
+    if (!listed) return std::vector<StoredBackup>();
+    if (protection.recipients.empty() && !protection.may_be_plain &&
+        std::ranges::any_of(listed->snapshots, &Manifest::encrypted))
+        return refused(
+            "holds encrypted snapshots, and this one would not be; give the public key with "
+            "--encrypt-to (the setting backup_encrypt_to), or --encrypt-to none",
+            "the store");
+    return stored_backups(*listed);
+}
+
+// A rebuild knows neither the cluster's name nor its key, and changes neither.
+std::vector<Fork> completed(std::vector<Fork> ancestry, const BackupOwner& owner) {
+    for (Fork& fork : ancestry)
+        if (fork.parent.lineage == owner.lineage && fork.parent.name.empty()) {
+            fork.parent.name = owner.name;
+            fork.parent.signer = owner.signer;
+        }
+    return ancestry;
 }
 
 Result<std::string> read_small(store::ObjectStore& store, const std::string& name) {
@@ -150,17 +183,21 @@ Result<std::string> read_small(store::ObjectStore& store, const std::string& nam
 
 // `member`: to compare the file with; null: none runs.
 Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manifest manifest,
-                                 store::ObjectStore& store,
-                                 const std::vector<std::string>& public_keys) {
+                                 store::ObjectStore& store, const Protection& protection,
+                                 const std::vector<StoredBackup>& before) {
     std::error_code error;
     manifest.db_size = fs::file_size(db, error) - etcd::snapshot_trailer_size;
     if (error) return failed("read", error.value(), db);
-    manifest.encrypted = !public_keys.empty();
+    manifest.encrypted = !protection.recipients.empty();
     const auto content = read_content(db);
     if (!content) return tl::unexpected(content.error());
     manifest.content = *content;
-    manifest.name =
-        utc_stamp_ms(manifest.taken_at) + "-r" + std::to_string(content->revision.value);
+    const BackupOwner owner = owner_of(manifest.origin, protection.signing_key.public_key);
+    manifest.name = utc_stamp_ms(manifest.taken_at) + "-r" +
+                    std::to_string(content->revision.value) + "-" + timeline_tag(owner.timeline);
+    manifest.ancestry =
+        completed(ancestry_in(content->ancestry, owner.lineage, owner.epoch), owner);
+    manifest.behind = later_state_of(before, owner, content->revision);
     auto log = read_log_hash(db);
     if (!log) return tl::unexpected(log.error());
     if (member != nullptr) {
@@ -169,15 +206,16 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
         manifest.proof = *proof;
     }
 
-    const auto stored = put_packed(store, data_object(manifest), public_keys,
+    const auto stored = put_packed(store, data_object(manifest), protection.recipients,
                                    [&](const store::Sink& to) { return read_cleaned(db, to); });
     if (!stored) return tl::unexpected(stored.error());
     manifest.size = stored->size;
     manifest.sha256 = stored->sha256;
-    if (auto completed = put_small(store, manifest_object(manifest.name), to_json(manifest));
-        !completed) {
+    auto written = sign(manifest, protection.signing_key);
+    if (written) written = put_small(store, manifest_object(manifest.name), to_json(manifest));
+    if (!written) {
         remove_unfinished(store, manifest);
-        return tl::unexpected(completed.error());
+        return tl::unexpected(written.error());
     }
     return NewSnapshot{std::move(manifest), std::move(*log)};
 }
@@ -186,25 +224,78 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
 
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const fs::path& workplace,
-                                  const std::vector<std::string>& public_keys) {
+                                  const Protection& protection) {
+    const auto before = survey(store, protection);
+    if (!before) return tl::unexpected(before.error());
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;
-    manifest.origin.etcd_cluster = member.status(status_deadline).cluster_id;
+    const MemberStatus status = member.status(status_deadline);
+    if (!status.answers) return unavailable("does not answer", origin.member);
+    // A restore between the two questions would give the new timeline the former epoch.
+    if (origin.etcd_cluster != ClusterId{} && origin.etcd_cluster != status.cluster_id)
+        return unavailable("has just been restored or rebuilt; try again", origin.member);
+    manifest.origin.etcd_cluster = status.cluster_id;
     const Scratch raw(scratch_path(workplace, "raw"));
     const auto saved = member.snapshot(raw.path(), transfer_deadline);
     if (!std::holds_alternative<Bytes>(saved))
         return tl::unexpected(failure_of(saved, origin.member));
-    return put_snapshot(raw.path(), &member, std::move(manifest), store, public_keys);
+    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, *before);
 }
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,
-                                  store::ObjectStore& store,
-                                  const std::vector<std::string>& public_keys) {
+                                  store::ObjectStore& store, const Protection& protection) {
+    const auto before = survey(store, protection);
+    if (!before) return tl::unexpected(before.error());
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;
-    return put_snapshot(db, nullptr, std::move(manifest), store, public_keys);
+    return put_snapshot(db, nullptr, std::move(manifest), store, protection, *before);
+}
+
+BackupOwner owner_of(const Origin& origin, const std::string& signer) {
+    return {origin.lineage, origin.epoch, origin.etcd_cluster, origin.name, signer};
+}
+
+bool can_continue(const Manifest& snapshot, const Origin& origin, const Protection& protection) {
+    BackupOwner writer = owner_of(origin, protection.signing_key.public_key);
+    if (origin.epoch == Epoch{}) writer.name = snapshot.origin.name;  // any member's URL
+    return owner_of(snapshot.origin, snapshot.signer) == writer &&
+           snapshot.encrypted == !protection.recipients.empty();
+}
+
+// 20261221T224956.153Z-r5123-7c1f09aa, then a dot and whatever follows.
+std::optional<SnapshotName> snapshot_of(std::string_view object) {
+    constexpr std::size_t stamp_size = 20;
+    const std::string_view name = object.substr(0, object.find('.', stamp_size));
+    if (name.size() < stamp_size + 3 || name.substr(stamp_size, 2) != "-r") return std::nullopt;
+    const auto begun_at = parse_utc(std::string(name.substr(0, stamp_size)));
+    Revision revision;
+    const char* const end = name.data() + name.size();
+    const auto read = std::from_chars(name.data() + stamp_size + 2, end, revision.value);
+    if (!begun_at || read.ec != std::errc() || (read.ptr != end && *read.ptr != '-'))
+        return std::nullopt;
+    return SnapshotName{std::string(name),
+                        {std::string(std::min(read.ptr + 1, end), end), revision, *begun_at}};
+}
+
+std::vector<StoredBackup> stored_backups(const Listed& listed) {
+    std::vector<StoredBackup> all;
+    for (const Manifest& one : listed.snapshots) {
+        all.push_back({.snapshot = one.name,
+                       .owner = owner_of(one.origin, one.signer),
+                       .ancestry = one.ancestry,
+                       .first = one.content.revision,
+                       .taken_at = one.taken_at,
+                       .auth = one.content.auth,
+                       .keys = one.content.keys,
+                       .behind = one.behind,
+                       .proven = one.proof.has_value(),
+                       .drilled = drilled_at(listed.objects, one.name) != Instant{}});
+        for (const Piece& piece : pieces_of(listed.objects, one))
+            all.back().changes.push_back({piece.last, piece.complete_at});
+    }
+    return all;
 }
 
 Result<Listed> list_snapshots(store::ObjectStore& store) {
@@ -218,6 +309,8 @@ Result<Listed> list_snapshots(store::ObjectStore& store) {
         // Other files may lie there, too. A name of ours begins with a time: 20261221T224956.
         if (!name.ends_with(manifest_suffix) || name.size() < 9 || name[8] != 'T') continue;
         const auto text = read_small(store, name);
+        // It may be the newest one: without it, the list would be that of another store.
+        if (!text && text.error().kind != FailureKind::refused) return tl::unexpected(text.error());
         auto manifest = text ? parse_manifest(*text, name) : tl::unexpected(text.error());
         if (manifest && manifest_object(manifest->name) != name)
             manifest =
@@ -239,9 +332,10 @@ Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot,
                             const fs::path& private_key) {
     auto file = FileWriter::create(to, to.string() + ".part");
     if (!file) return tl::unexpected(file.error());
-    auto read =
-        read_packed(store, {data_object(snapshot), snapshot.encrypted, snapshot.sha256},
-                    private_key, [&](std::string_view bytes) { return (*file)->write(bytes); });
+    const Packed packed{data_object(snapshot), snapshot.encrypted, snapshot.sha256,
+                        snapshot.db_size + etcd::snapshot_trailer_size, snapshot.size};
+    auto read = read_packed(store, packed, private_key,
+                            [&](std::string_view bytes) { return (*file)->write(bytes); });
     if (!read) return read;
     return (*file)->finish_unsynced();
 }
@@ -275,14 +369,31 @@ Instant drilled_at(const std::vector<store::Object>& objects, const std::string&
     return last;
 }
 
+Result<void> note_users_changed(store::ObjectStore& store, const std::string& snapshot,
+                                Revision at) {
+    return put_small(store, snapshot + "." + std::to_string(at.value) + std::string(users_suffix),
+                     "users, roles or authentication changed after this snapshot\n");
+}
+
+std::optional<Revision> users_changed_at(const std::vector<store::Object>& objects,
+                                         const std::string& snapshot) {
+    std::optional<Revision> earliest;
+    for (const store::Object& object : objects_of(snapshot, objects)) {
+        if (!object.name.ends_with(users_suffix)) continue;
+        Revision at;
+        std::from_chars(object.name.data() + snapshot.size() + 1,
+                        object.name.data() + object.name.size(), at.value);
+        earliest = std::min(earliest.value_or(at), at);
+    }
+    return earliest;
+}
+
 Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store::Object>& objects,
                              const std::string& name) {
     // The manifest first: without it there is no snapshot.
     if (auto gone = store.remove(manifest_object(name)); !gone) return gone;
     for (const store::Object& object : objects_of(name, objects))
-        if (object.name == name + std::string(data_suffix) ||
-            object.name == name + std::string(encrypted_suffix) || is_piece_of(object.name, name) ||
-            object.name.find(drill_suffix, name.size()) != std::string::npos)
+        if (object.name != manifest_object(name) && belongs_to(object.name, name))
             if (auto gone = store.remove(object.name); !gone) return gone;
     return {};
 }

@@ -13,10 +13,12 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/store/object_store.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/rules/backup_retention.hpp"
 
 namespace quorate::revisions {
 
@@ -26,7 +28,17 @@ struct Origin {
     Epoch epoch;
     std::string member;
     std::string etcd_version;
-    ClusterId etcd_cluster = {};  // of the time when the snapshot was taken
+    ClusterId etcd_cluster = {};  // names the timeline (core/rules/stored_backup.hpp)
+    std::string name = {};        // of the cluster: NAMESPACE/NAME, HOST:DIRECTORY, or a URL
+};
+
+// How what is written to a store is protected.
+struct Protection {
+    // Public keys of age or SSH, any of which can read it later; none: it is not encrypted.
+    std::vector<std::string> recipients = {};
+    pki::SigningKey signing_key = {};
+    // A person said that it need not be encrypted, although other snapshots in the store are.
+    bool may_be_plain = false;
 };
 
 // The member's own hash of its content, which the snapshot was found to have as well.
@@ -36,16 +48,26 @@ struct Proof {
 };
 
 struct Manifest {
-    std::string name;  // such as 20261221T224956.153Z-r5123: names sort by time
+    std::string name;  // time, revision and timeline: 20261221T224956.153Z-r5123-7c1f09aa
     Instant taken_at;  // since the Unix epoch
     Origin origin;
     Content content;
-    std::optional<Proof> proof;  // nullopt: the member could not say, or it has no keys
-    std::uint64_t db_size = 0;   // not compressed, in bytes
-    std::uint64_t size = 0;      // in the store, in bytes
-    std::string sha256;          // of what is in the store, in hex
-    bool encrypted = false;      // with age, to the public keys that were given
+    std::optional<Proof> proof;       // nullopt: the member could not say, or it has no keys
+    std::uint64_t db_size = 0;        // not compressed, in bytes
+    std::uint64_t size = 0;           // in the store, in bytes
+    std::string sha256;               // of what is in the store, in hex
+    bool encrypted = false;           // with age, to the public keys that were given
+    std::vector<Fork> ancestry = {};  // the parent first
+    HistoryPosition behind = {};      // as in StoredBackup
+    std::string signer = {};          // its public key; empty: it is not signed
+    std::string signature = {};       // in base64
 };
+
+BackupOwner owner_of(const Origin& origin, const std::string& signer);
+
+// Whether a writer may add changes to a snapshot that another one took. It must be of the same
+// cluster and timeline, and be protected alike. `origin`: with its etcd_cluster.
+bool can_continue(const Manifest& snapshot, const Origin& origin, const Protection& protection);
 
 struct NewSnapshot {
     Manifest manifest;
@@ -54,30 +76,39 @@ struct NewSnapshot {
 
 // Takes one from a member that runs, and leaves out what was deleted and only waits in free pages.
 // `workplace`: a directory with room for the whole database. Refused: the copy holds other data
-// than the member says that it has; nothing was kept. `public_keys`: of age or SSH, any of which
-// can read it later; none: it is not encrypted.
+// than the member says that it has, or it would be the plain one in a store of encrypted
+// snapshots; nothing was kept.
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const std::filesystem::path& workplace,
-                                  const std::vector<std::string>& public_keys = {});
+                                  const Protection& protection = {});
 
 // The same from the file of a plain snapshot, without a member to compare it with.
 Result<NewSnapshot> take_snapshot(const std::filesystem::path& db, const Origin& origin,
-                                  store::ObjectStore& store,
-                                  const std::vector<std::string>& public_keys);
+                                  store::ObjectStore& store, const Protection& protection);
 
 struct Listed {
-    std::vector<Manifest> snapshots;  // the newest last
+    std::vector<Manifest> snapshots;  // by name, so by the clocks of their writers
     std::vector<Failure> damaged;     // a manifest that cannot be read, or data that is not there
-    // Objects of snapshots without a manifest, whose creation has been interrupted or still goes
-    // on.
+    // Objects with names of ours whose snapshot has no manifest: its creation or deletion was
+    // interrupted, or still goes on.
     std::vector<std::string> unfinished;
     std::vector<store::Object> objects;  // everything in the store, sorted by name
 };
 // Lists the store once and reads each manifest.
 Result<Listed> list_snapshots(store::ObjectStore& store);
 
-// Writes the plain snapshot of etcd to a file, and does not sync it. Refused: it is damaged; then
-// there is no file.
+// What the rules of the core read: one for each of `listed.snapshots`, in the same order.
+std::vector<StoredBackup> stored_backups(const Listed& listed);
+
+// The snapshot that an object belongs to, by its name. nullopt: Quorate gives no such name.
+struct SnapshotName {
+    std::string name;
+    Leftover parts;
+};
+std::optional<SnapshotName> snapshot_of(std::string_view object);
+
+// Writes the plain snapshot of etcd to a file, and does not sync it. Refused: it is damaged, or
+// larger than its manifest says; then there is no file.
 // `private_key`: the file of an age or SSH identity, for one that is encrypted.
 Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot,
                             const std::filesystem::path& to,
@@ -97,11 +128,19 @@ Result<void> note_drill(store::ObjectStore& store, const std::string& snapshot, 
 // When a drill last restored it, since the Unix epoch; 0: never.
 Instant drilled_at(const std::vector<store::Object>& objects, const std::string& snapshot);
 
+// Users, roles or the switch for authentication were found to have changed when the changes after
+// this snapshot had reached `at`. The changes do not carry them, so a restore must say so.
+Result<void> note_users_changed(store::ObjectStore& store, const std::string& snapshot,
+                                Revision at);
+// The earliest such revision; nullopt: nothing was noted.
+std::optional<Revision> users_changed_at(const std::vector<store::Object>& objects,
+                                         const std::string& snapshot);
+
 // With the changes after it; also one that is damaged. `objects`: of the store.
 Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store::Object>& objects,
                              const std::string& name);
 
-// Whether an unfinished object was begun before this time, by its name.
+// Whether a snapshot was begun before this time, by its name.
 bool is_older(const std::string& object, Instant wall);
 
 }  // namespace quorate::revisions

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/disk/bytes.hpp"
+#include "adapters/revisions/candidates.hpp"
 #include "adapters/revisions/deletion.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/packed.hpp"
@@ -20,7 +23,8 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view piece_suffix = ".tail.zst";
 constexpr std::string_view age_suffix = ".age";
-constexpr std::string_view half_suffix = ".part";
+// A writer ends a piece at 4 MiB, but only between two answers of etcd. In bytes, packed or not.
+constexpr std::uint64_t piece_max = 512 << 20;
 
 // A piece is a row of entries, each: kind (1 byte), two numbers (8 bytes each, little-endian), the
 // length of a text (4 bytes) and the text.
@@ -134,65 +138,119 @@ std::optional<Piece> parse_piece(std::string_view name) {
 // Between a write and the time that its piece has, unless the store was away.
 constexpr Span usual_delay = seconds(70);
 
-// A snapshot with the pieces that follow it without a hole.
-struct Chain {
-    const Manifest* snapshot;
-    std::vector<Piece> pieces;
-    bool is_cut = false;  // there are pieces behind a hole
+Point point_of(const Listed& listed, const Stretch& stretch) {
+    const Manifest& snapshot = listed.snapshots[stretch.backup];
+    Point whole{snapshot, snapshot.content.revision, {}, {}, pieces_of(listed.objects, snapshot)};
+    if (!whole.pieces.empty()) whole.revision = whole.pieces.back().last;
+    if (std::ranges::any_of(objects_of(snapshot.name, listed.objects), [&](const auto& object) {
+            const auto piece = piece_of(object.name, snapshot.name);
+            return piece && piece->last > whole.revision;
+        }))
+        whole.note = "changes after revision " + std::to_string(whole.revision.value) +
+                     " are missing, so later changes cannot be used";
+    return point_at(whole, stretch.until);
+}
 
-    Revision first() const { return snapshot->content.revision; }
-    Revision last() const { return pieces.empty() ? first() : pieces.back().last; }
-    Point at(Revision revision) const {
-        Point point = point_at({*snapshot, last(), {}, {}, pieces}, revision);
-        if (is_cut && revision == last())
-            point.note = "changes after revision " + std::to_string(revision.value) +
-                         " are missing, so later changes cannot be used";
-        return point;
-    }
-    // The newest point up to this time.
-    Point until(Instant time) const {
-        Revision reached = first();
-        for (const Piece& piece : pieces)
-            if (piece.complete_at <= time) reached = piece.last;
-        Point point = at(reached);
-        const auto later = std::find_if(pieces.begin(), pieces.end(),
-                                        [&](const Piece& piece) { return piece.last > reached; });
-        if (later != pieces.end() && time >= point.complete_at + usual_delay)
-            point.note = "this is the state as of " + utc_text(point.complete_at) +
-                         "; the next restore point is " + utc_text(later->complete_at);
-        if (reached == last())
-            point.note = "the newest change before that time is from " +
-                         utc_text(point.complete_at) + "; any later writes are missing";
-        return point;
-    }
+// A state that was found, and what a person should know about it.
+struct FoundState {
+    Stretch state;
+    std::string note = {};
 };
 
-Chain chain_of(const std::vector<store::Object>& objects, const Manifest& snapshot) {
-    Chain chain{&snapshot, pieces_of(objects, snapshot)};
-    const auto own = objects_of(snapshot.name, objects);
-    chain.is_cut = std::any_of(own.begin(), own.end(), [&](const store::Object& object) {
-        const auto piece = piece_of(object.name, snapshot.name);
-        return piece && piece->last > chain.last();
-    });
-    return chain;
+Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup> backups,
+                             const Past& past, Instant time) {
+    const auto state = state_at(backups, past, time);
+    if (!state) {
+        Instant oldest = backups[past.front().backup].taken_at;
+        for (const Stretch& one : past)
+            oldest = std::min(oldest, backups[one.backup].taken_at);
+        return refused("has no snapshot of this cluster from before " + utc_text(time) +
+                           "; its oldest is from " + utc_text(oldest),
+                       "the store");
+    }
+    const Instant complete_at = point_of(listed, *state).complete_at;
+    const auto& changes = backups[state->backup].changes;
+    const auto later = std::ranges::find_if(
+        changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
+    if (later == changes.end())
+        return FoundState{*state, "the newest change before that time is from " +
+                                      utc_text(complete_at) + "; any later writes are missing"};
+    if (time < complete_at + usual_delay) return FoundState{*state};
+    return FoundState{*state, "this is the state as of " + utc_text(complete_at) +
+                                  "; the next restore point is " + utc_text(later->at)};
 }
 
-// Of those chains of the newest cluster and epoch, the point of the latest time: a newer snapshot
-// may have been taken beside a chain that goes on. Revisions do not decide, since they go back when
-// an etcd without Quorate is restored.
-template <class Reach>
-std::optional<Point> furthest(const std::vector<Chain>& newest_first, const Reach& reach) {
-    std::optional<Point> best;
-    for (const Chain& chain : newest_first) {
-        const Origin& origin = chain.snapshot->origin;
-        if (best && (origin.lineage != best->snapshot.origin.lineage ||
-                     origin.epoch != best->snapshot.origin.epoch))
-            continue;
-        std::optional<Point> point = reach(chain);
-        if (point && (!best || best->complete_at < point->complete_at)) best = std::move(point);
-    }
-    return best;
+Result<FoundState> find_revision(std::span<const StoredBackup> backups, const Past& past,
+                                 Revision revision) {
+    if (const auto state = state_at(backups, past, revision)) return FoundState{*state};
+    Revision nearest;
+    for (const Stretch& one : past)
+        if (one.until < revision) nearest = std::max(nearest, one.until);
+    return refused("has no restore point at revision " + std::to_string(revision.value) +
+                       (nearest == Revision{}
+                            ? ""
+                            : "; the closest earlier revision is " + std::to_string(nearest.value)),
+                   "the store");
 }
+
+Result<FoundState> find_deletion(store::ObjectStore& store, const Listed& listed,
+                                 std::span<const StoredBackup> backups, Past past,
+                                 const std::string& key, const fs::path& private_key,
+                                 const fs::path& workplace) {
+    const Point newest = point_of(listed, past.front());
+    std::ranges::stable_sort(past, {}, [&](const Stretch& one) {
+        return std::pair(one.age, -backups[one.backup].first.value);
+    });
+    std::vector<Point> stretches;
+    for (const Stretch& one : past)
+        stretches.push_back(point_of(listed, one));
+    const auto before = before_deletion(store, stretches, key, private_key, workplace);
+    if (!before) return tl::unexpected(before.error());
+    if (!*before) return tl::unexpected(no_deletion(key, newest));
+    // A later snapshot of the same timeline may have this revision too, and newer users.
+    const std::size_t age = std::ranges::find(past, (*before)->snapshot.name, [&](const auto& one) {
+                                return backups[one.backup].snapshot;
+                            })->age;
+    std::erase_if(past, [&](const Stretch& one) { return one.age != age; });
+    return FoundState{*state_at(backups, past, (*before)->revision), (*before)->note};
+}
+
+FoundState snapshot_alone(const StoredBackup& backup, Stretch state) {
+    state.until = backup.first;
+    if (backup.changes.empty()) return {state};
+    return {state,
+            "the " + std::to_string(backup.reach().value - backup.first.value) +
+                " changes after this snapshot are left out; to include them, add --revision " +
+                std::to_string(backup.reach().value)};
+}
+
+// Of the changes that lead from a snapshot to a revision. Pieces may repeat some.
+class ChangesDigest {
+  public:
+    explicit ChangesDigest(const Point& point)
+        : last_{point.snapshot.content.revision.value, INT64_MAX}, until_(point.revision) {
+        hash_.add(point.snapshot.sha256);
+    }
+    void add(const etcd::Change& change) {
+        const Place place = key_of(change).place;
+        if (place <= last_ || change.revision > until_) return;
+        last_ = place;
+        leases_.insert(change.lease);
+        hash_.add(entry(change.deletes ? Entry::erase : Entry::put, place.main, place.sub,
+                        change.record));
+    }
+    std::string finish(const LeaseTimes& granted) {
+        for (const auto& [id, time] : granted)
+            if (leases_.contains(id)) hash_.add(entry(Entry::lease, id, time.us, ""));
+        return hex_of(hash_.finish());
+    }
+
+  private:
+    Sha256 hash_;
+    Place last_;
+    Revision until_;
+    std::set<std::int64_t> leases_;
+};
 
 }  // namespace
 
@@ -203,11 +261,11 @@ RecordKey key_of(const etcd::Change& change) {
 Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& snapshot,
                                   const std::vector<etcd::Change>& changes,
                                   const LeaseTimes& leases, Instant complete_at,
-                                  const std::vector<std::string>& public_keys) {
+                                  const Protection& protection) {
     const std::string name = snapshot.name + "." + std::to_string(changes.front().revision.value) +
                              "-" + std::to_string(changes.back().revision.value) + "." +
                              utc_stamp_ms(complete_at) + std::string(piece_suffix) +
-                             std::string(public_keys.empty() ? "" : age_suffix);
+                             std::string(protection.recipients.empty() ? "" : age_suffix);
     const auto give = [&](const store::Sink& to) -> Result<void> {
         for (const auto& [id, granted] : leases)
             if (auto put = to(entry(Entry::lease, id, granted.us / 1'000'000, "")); !put)
@@ -221,7 +279,7 @@ Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& sna
         return to(
             entry(Entry::end, static_cast<std::int64_t>(changes.size() + leases.size()), 0, ""));
     };
-    const auto put = put_packed(store, name, public_keys, give);
+    const auto put = put_packed(store, name, protection.recipients, give, protection.signing_key);
     if (!put) return tl::unexpected(put.error());
     return put->size;
 }
@@ -233,16 +291,14 @@ std::optional<Piece> piece_of(const std::string& object, const std::string& snap
     return piece;
 }
 
-bool is_piece_of(const std::string& object, const std::string& snapshot) {
-    std::string_view name = object;
-    if (name.ends_with(half_suffix)) name.remove_suffix(half_suffix.size());
-    return piece_of(std::string(name), snapshot).has_value();
-}
-
 std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Manifest& snapshot) {
     std::vector<Piece> all;
     for (const store::Object& object : objects_of(snapshot.name, objects))
-        if (auto piece = piece_of(object.name, snapshot.name)) all.push_back(std::move(*piece));
+        if (auto piece = piece_of(object.name, snapshot.name);
+            piece && piece->encrypted == snapshot.encrypted) {
+            piece->signer = snapshot.signer;
+            all.push_back(std::move(*piece));
+        }
     std::sort(all.begin(), all.end(), [](const Piece& a, const Piece& b) {
         return std::pair(a.last, a.complete_at) < std::pair(b.last, b.complete_at);
     });
@@ -274,8 +330,9 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs:
                            change.record = std::move(text);
                            see(change);
                        });
-    auto read = read_packed(store, {piece.object, piece.encrypted}, private_key,
-                            [&](std::string_view bytes) { return reader.take(bytes); });
+    auto read =
+        read_packed(store, {piece.object, piece.encrypted, "", piece_max, piece_max, piece.signer},
+                    private_key, [&](std::string_view bytes) { return reader.take(bytes); });
     return read ? reader.finish() : read;
 }
 
@@ -293,69 +350,69 @@ Point point_at(const Point& stretch, Revision revision) {
 }
 
 Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const Moment& moment,
-                         const fs::path& private_key, const fs::path& workplace) {
-    const auto& snapshots = listed.snapshots;
-    std::vector<Chain> chains;
-    for (auto snapshot = snapshots.rbegin(); snapshot != snapshots.rend(); ++snapshot)
-        chains.push_back(chain_of(listed.objects, *snapshot));
-    if (chains.empty()) return refused("holds no snapshot", "the store");
-    const Point newest =
-        *furthest(chains, [](const Chain& chain) { return chain.at(chain.last()); });
-    if (!moment.deleted_key.empty()) {
-        std::vector<Point> past;
-        for (const Chain& chain : chains)
-            past.push_back(chain.at(chain.last()));
-        const auto before =
-            before_deletion(store, past, moment.deleted_key, private_key, workplace);
-        if (!before) return tl::unexpected(before.error());
-        if (*before) return **before;
-        return tl::unexpected(no_deletion(moment.deleted_key, newest));
-    }
-    if (moment.time != Instant{}) {
-        const auto point = furthest(chains, [&](const Chain& chain) {
-            return chain.snapshot->taken_at > moment.time ? std::nullopt
-                                                          : std::optional(chain.until(moment.time));
-        });
-        if (point) return *point;
-        return refused("has no snapshot from before " + utc_text(moment.time), "the store");
-    }
-    if (moment.revision == Revision{}) return newest;
-    Revision nearest;
-    for (const Chain& chain : chains) {
-        if (chain.first() <= moment.revision && moment.revision <= chain.last())
-            return chain.at(moment.revision);
-        if (chain.last() < moment.revision) nearest = std::max(nearest, chain.last());
-    }
-    return refused("has no restore point at revision " + std::to_string(moment.revision.value) +
-                       (nearest == Revision{}
-                            ? ""
-                            : "; the closest earlier revision is " + std::to_string(nearest.value)),
-                   "the store");
+                         const fs::path& private_key, const fs::path& workplace,
+                         const BackupRequest& request) {
+    const std::vector<StoredBackup> backups = stored_backups(listed);
+    const auto chosen = choose_past(backups, request);
+    if (const auto* undecided = std::get_if<Undecided>(&chosen))
+        return refused(describe(*undecided, store, listed, request, private_key), "the store");
+    const Past& past = std::get<Past>(chosen);
+    const bool wants_newest = moment == Moment{} && request.snapshot.empty();
+    const Result<FoundState> found =
+        !moment.deleted_key.empty()     ? find_deletion(store, listed, backups, past,
+                                                        moment.deleted_key, private_key, workplace)
+        : moment.time != Instant{}      ? find_time(listed, backups, past, moment.time)
+        : moment.revision != Revision{} ? find_revision(backups, past, moment.revision)
+        : wants_newest                  ? FoundState{past.front()}
+                       : snapshot_alone(backups[past.front().backup], past.front());
+    if (!found) return tl::unexpected(found.error());
+    Point point = point_of(listed, found->state);
+    if (!found->note.empty()) point.note = found->note;
+    point.ancestry = fork_from(backups, found->state);
+    // Users that changed after the last key did belong to the newest state, but to no revision.
+    const auto changed = users_changed_at(listed.objects, point.snapshot.name);
+    point.has_stale_users = has_stale_users(backups, found->state) ||
+                            (changed && (wants_newest || *changed < point.revision));
+    return point;
 }
 
-Result<void> fetch_point(store::ObjectStore& store, const Point& point, const fs::path& to,
-                         const fs::path& private_key, const fs::path& changes) {
-    if (point.revision == point.snapshot.content.revision)
-        return fetch_snapshot(store, point.snapshot, to, private_key);
+Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, const fs::path& to,
+                                const fs::path& private_key, const fs::path& changes) {
+    ChangesDigest digest(point);
+    if (point.revision == point.snapshot.content.revision) {
+        if (auto got = fetch_snapshot(store, point.snapshot, to, private_key); !got)
+            return tl::unexpected(got.error());
+        return digest.finish({});
+    }
     // The file appears under its name only when all changes are in it.
     const Scratch base(to.string() + ".base");
     if (auto got = fetch_snapshot(store, point.snapshot, base.path(), private_key); !got)
-        return got;
+        return tl::unexpected(got.error());
     Merge merge(changes.empty() ? base.path() : changes, point.snapshot.content.revision,
                 point.revision);
     if (changes.empty())
-        if (auto begun = merge.begin(); !begun) return begun;
+        if (auto begun = merge.begin(); !begun) return tl::unexpected(begun.error());
     LeaseTimes leases;
+    // The disk may be that of running members, and no manifest bounds the size of the changes.
+    Result<void> room;
+    std::uint64_t unchecked = 0;  // in bytes
     for (const Piece& piece : point.pieces) {
-        const auto add = [&](const etcd::Change& change) { merge.add(change); };
-        if (auto read = read_piece(store, piece, private_key, add, leases); !read) return read;
+        const auto add = [&](const etcd::Change& change) {
+            if ((unchecked += change.record.size()) > text_max && room)
+                room = check_room(to, 4 * std::exchange(unchecked, 0));
+            if (!room) return;
+            merge.add(change);
+            digest.add(change);
+        };
+        if (auto read = read_piece(store, piece, private_key, add, leases); !read || !room)
+            return tl::unexpected(room ? read.error() : room.error());
     }
     if (auto merged = merge.finish(leases); !merged)
         return refused(merged.error().what, point.snapshot.name);
     std::error_code error;
     fs::rename(base.path(), to, error);
     if (error) return failed("rename", error.value(), to);
-    return {};
+    return digest.finish(leases);
 }
 
 }  // namespace quorate::revisions

@@ -15,6 +15,7 @@
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/store/object_store.hpp"
+#include "core/rules/backup_choice.hpp"
 
 namespace quorate::revisions {
 
@@ -24,6 +25,7 @@ struct Piece {
     Revision last;
     Instant complete_at;  // all changes up to then are in this piece and those before it
     bool encrypted = false;
+    std::string signer = {};  // of its snapshot, which must have signed it too; empty: none
 };
 
 // What the database keeps this change under.
@@ -36,17 +38,14 @@ using LeaseTimes = std::map<std::int64_t, Span>;  // what each lease was granted
 Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& snapshot,
                                   const std::vector<etcd::Change>& changes,
                                   const LeaseTimes& leases, Instant complete_at,
-                                  const std::vector<std::string>& public_keys);
+                                  const Protection& protection);
 
-// Of this snapshot, in order; a piece that others cover is left out. It ends before the first
-// revision that is missing.
+// Of this snapshot, in order; a piece that others cover is left out, and so is a plain one
+// after an encrypted snapshot. It ends before the first revision that is missing.
 std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Manifest& snapshot);
 
 // nullopt: the object is no piece of the snapshot with this name.
 std::optional<Piece> piece_of(const std::string& object, const std::string& snapshot);
-
-// Whether the object is a piece, or what is left of one, of the snapshot with this name.
-bool is_piece_of(const std::string& object, const std::string& snapshot);
 
 // Refused: it is damaged, or encrypted and `private_key` does not fit.
 Result<void> read_piece(store::ObjectStore& store, const Piece& piece,
@@ -64,26 +63,33 @@ struct Moment {
 // What the store can bring back.
 struct Point {
     Manifest snapshot;
-    Revision revision;               // of the snapshot, or one that its pieces reach
-    Instant complete_at;             // the time of that
-    std::string note;                // what is missing after it; empty: nothing is known to be
-    std::vector<Piece> pieces = {};  // that lead from the snapshot to the revision
+    Revision revision;                // of the snapshot, or one that its pieces reach
+    Instant complete_at;              // the time of that
+    std::string note;                 // what is missing after it; empty: nothing is known to be
+    std::vector<Piece> pieces = {};   // that lead from the snapshot to the revision
+    std::vector<Fork> ancestry = {};  // of a timeline that begins here
+    bool has_stale_users = false;     // users or roles changed between the snapshot and here
 };
 
 // The same snapshot with its changes up to an earlier revision, which is not before the snapshot's.
 Point point_at(const Point& stretch, Revision revision);
 
-// Refused: nothing in the store reaches this moment; the message names what is nearest.
+// Searches the whole past of the cluster that `request` means; a snapshot that it names, without a
+// moment, is taken without its changes. Refused: a person must choose, or nothing in the store
+// reaches this moment; the message names the candidates, or what is nearest.
 // `workplace`: as in before_deletion.
 Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const Moment& moment,
                          const std::filesystem::path& private_key,
-                         const std::filesystem::path& workplace = {});
+                         const std::filesystem::path& workplace = {},
+                         const BackupRequest& request = {});
 
 // Writes the plain snapshot of etcd as it would have been taken at this revision. `changes`: a
 // database for what came after the snapshot, which then stays as it is (compact.hpp takes both).
-// Without changes there is no such file.
-Result<void> fetch_point(store::ObjectStore& store, const Point& point,
-                         const std::filesystem::path& to, const std::filesystem::path& private_key,
-                         const std::filesystem::path& changes = {});
+// Without changes there is no such file. Returns a SHA-256 of snapshot and changes, in hex, which
+// does not depend on how the changes were cut into pieces.
+Result<std::string> fetch_point(store::ObjectStore& store, const Point& point,
+                                const std::filesystem::path& to,
+                                const std::filesystem::path& private_key,
+                                const std::filesystem::path& changes = {});
 
 }  // namespace quorate::revisions

@@ -25,24 +25,25 @@ bool is_renewed_all_the_time(std::string_view key) {
 
 }  // namespace
 
-TailWriter::TailWriter(NewSnapshot snapshot, std::vector<std::string> public_keys)
+TailWriter::TailWriter(NewSnapshot snapshot, Protection protection)
     : snapshot_(std::move(snapshot.manifest)),
-      public_keys_(std::move(public_keys)),
+      protection_(std::move(protection)),
       log_(std::move(snapshot.log)),
       reached_(snapshot_.content.revision),
       written_until_(snapshot_.taken_at),
       written_at_(clock::since_boot()) {}
 
-TailWriter TailWriter::go_on(const Position& position, std::vector<std::string> public_keys) {
-    TailWriter writer({position.snapshot, {}}, std::move(public_keys));
+TailWriter TailWriter::go_on(const Position& position, Protection protection) {
+    TailWriter writer({position.snapshot, {}}, std::move(protection));
     writer.knows_snapshot_ = false;
     writer.reached_ = position.reached;
     writer.last_ = LastRevision(position.last);
     return writer;
 }
 
-Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& newest) {
-    TailWriter writer({newest.snapshot, {}}, {});
+Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& newest,
+                                     Protection protection) {
+    TailWriter writer({newest.snapshot, {}}, std::move(protection));
     writer.unread_ = Unread{{}, {}, {newest.pieces.begin(), newest.pieces.end()}};
     writer.reached_ = newest.revision;
     writer.written_until_ = newest.complete_at;
@@ -81,7 +82,7 @@ bool TailWriter::is_due() const {
 
 Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
     if (pending_.empty()) return 0;
-    const auto size = write_piece(to, snapshot_, pending_, leases_, pending_until_, public_keys_);
+    const auto size = write_piece(to, snapshot_, pending_, leases_, pending_until_, protection_);
     if (!size) {
         // Perhaps only the answer was lost: then there is an object of this name, for ever.
         pending_until_ = pending_until_ + milliseconds(1);

@@ -31,14 +31,14 @@ struct Position {
 
 class TailWriter {
   public:
-    // `public_keys`: of age or SSH; none: the pieces are not encrypted.
-    TailWriter(NewSnapshot snapshot, std::vector<std::string> public_keys);
+    TailWriter(NewSnapshot snapshot, Protection protection);
 
     // Goes on after what another writer has left in the store, not encrypted. Refused: its last
     // changes are damaged.
-    static Result<TailWriter> go_on(store::ObjectStore& store, const Point& newest);
+    static Result<TailWriter> go_on(store::ObjectStore& store, const Point& newest,
+                                    Protection protection = {});
     // The same without the store, and without what prove() needs.
-    static TailWriter go_on(const Position& position, std::vector<std::string> public_keys);
+    static TailWriter go_on(const Position& position, Protection protection);
 
     const Manifest& snapshot() const { return snapshot_; }
     Revision reached() const { return reached_; }  // the newest that was taken
@@ -87,7 +87,7 @@ class TailWriter {
     void note_lease(etcd::Client& member, std::int64_t id);
 
     Manifest snapshot_;
-    std::vector<std::string> public_keys_;
+    Protection protection_;
     bool knows_snapshot_ = true;
     LogHash log_;  // without what is unread
     std::optional<Unread> unread_;

@@ -99,6 +99,7 @@ Manifest put_snapshot(store::ObjectStore& store, const std::vector<etcd::Change>
         return to(bytes);
     });
     RC_ASSERT(stored.has_value());
+    manifest.db_size = fs::file_size(db);
     manifest.size = stored->size;
     manifest.sha256 = stored->sha256;
     auto upload = store.create(manifest_object(manifest.name));

@@ -1,14 +1,18 @@
 #include "tools/quorate/begin_in_pod.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <cstdlib>
+#include <sstream>
 #include <thread>
 #include <utility>
 
 #include "adapters/base/files.hpp"
 #include "adapters/host/quota.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -18,6 +22,38 @@ constexpr std::chrono::seconds look_again{1};
 std::string variable(const char* name) {
     const char* value = std::getenv(name);
     return value == nullptr ? "" : value;
+}
+
+Result<Source> source_in_variables() {
+    Source source{variable("QUORATE_BEGIN_FROM"), variable("QUORATE_BEGIN_SNAPSHOT"),
+                  variable("QUORATE_BEGIN_IDENTITY")};
+    source.cluster = variable("QUORATE_BEGIN_CLUSTER");
+    source.timeline = variable("QUORATE_BEGIN_TIMELINE");
+    std::istringstream keys(variable("QUORATE_BEGIN_SIGNED_BY"));
+    for (std::string key; keys >> key;)
+        source.signers.push_back(key);
+    const auto consent = consent_of(variable("QUORATE_BEGIN_GIVE_UP"));
+    if (!consent)
+        return refused(variable("QUORATE_BEGIN_GIVE_UP") + " names no kind of loss",
+                       "quorate.beginFrom.giveUp");
+    source.give_up = *consent;
+    MomentArguments arguments;
+    if (const std::string time = variable("QUORATE_BEGIN_TO"); !time.empty()) arguments.time = time;
+    if (const std::string key = variable("QUORATE_BEGIN_BEFORE_DELETE"); !key.empty())
+        arguments.deleted_key = key;
+    if (const std::string text = variable("QUORATE_BEGIN_REVISION"); !text.empty()) {
+        const char* const end = text.data() + text.size();
+        if (std::from_chars(text.data(), end, arguments.revision.emplace()).ptr != end)
+            return refused(text + " is not a number", "quorate.beginFrom.revision");
+    }
+    if (arguments.time.has_value() + arguments.deleted_key.has_value() +
+            arguments.revision.has_value() >
+        1)
+        return refused("set only one of to, revision and beforeDelete", "quorate.beginFrom");
+    const auto moment = moment_of(arguments);
+    if (!moment) return refused(text_of(moment.error()), "quorate.beginFrom");
+    source.moment = *moment;
+    return source;
 }
 
 bool is_founded(const std::optional<ClusterRecord>& record) {
@@ -44,6 +80,19 @@ bool others_keep_their_data(Store& store) {
         std::this_thread::sleep_for(look_again);  // no agent watches it yet
     }
     return true;
+}
+
+// A namespace that was deleted is installed again with the same values. A replica with data must
+// start without the API server and the store.
+Result<void> check_empty_beginning(const host::AgentConfig& agent, Store& store) {
+    const std::string backups = variable("QUORATE_BACKUP_STORE");
+    if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
+    const auto report = disk::examine({agent.places.volume});
+    if (!report || report->shape != DiskShape::empty || is_founded(await_record(store))) return {};
+    const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
+    return check_new_cluster_beside(backups, "to restore it, run " + upgrade + "store=" + backups +
+                                                 "; to begin empty beside it, " + upgrade +
+                                                 "empty=true");
 }
 
 }  // namespace
@@ -75,9 +124,7 @@ RestorePlace place_in_pod(const host::AgentConfig& agent, const std::shared_ptr<
 }
 
 Result<void> begin_in_pod(const host::AgentConfig& agent, const std::shared_ptr<Store>& store) {
-    const Source source{variable("QUORATE_BEGIN_FROM"), variable("QUORATE_BEGIN_SNAPSHOT"),
-                        variable("QUORATE_BEGIN_IDENTITY")};
-    if (source.place.empty()) return {};
+    if (variable("QUORATE_BEGIN_FROM").empty()) return check_empty_beginning(agent, *store);
     if (agent.self != Ordinal{0}) {
         await_cluster(*store);
         return {};
@@ -88,9 +135,13 @@ Result<void> begin_in_pod(const host::AgentConfig& agent, const std::shared_ptr<
     const bool interrupted = present(place.mark);
     if (!interrupted && (report->shape != DiskShape::empty || others_keep_their_data(*store)))
         return {};
+    auto source = source_in_variables();
+    if (!source) return tl::unexpected(source.error());
+    if (const auto record = await_record(*store); is_founded(record))
+        source->asker = {record->lineage, record->epoch, record->cluster_id, agent.home};
     RestoredVolume volume(std::move(place));
-    const auto name = volume.prepare(source, Revision{});
-    if (!name) return tl::unexpected(name.error());
+    const auto name = volume.prepare(*source, Revision{});
+    if (!name) return tl::unexpected(with_chart_value(name.error(), "quorate.beginFrom.giveUp"));
     if (auto put = volume.put_in_place("interrupted-restore"); !put) return put;
     warn("no volume has data; starting from snapshot " + *name);
     return {};

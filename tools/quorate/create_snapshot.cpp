@@ -27,7 +27,8 @@ void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments) {
     verb.add_option("--keep", arguments.keep,
                     "retention rules to apply after the snapshot, as for prune");
     verb.add_option("--encrypt-to", arguments.public_keys,
-                    "public key (age or SSH) to encrypt with; repeatable; needs the age program")
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program; "
+                    "none: plain beside encrypted snapshots")
         .one_value_each_time();
     add_output(verb, arguments.output);
 }
@@ -43,12 +44,15 @@ Exit create_snapshot(const NewSnapshotArguments& arguments, const std::filesyste
     if (!member)
         return fail(member.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
                     member.error());
+    const auto protection = protection_of(*member, arguments.public_keys);
+    if (!protection) return fail(Exit::usage, protection.error());
     const Instant began = clock::since_boot();
-    const auto made = member->client
-                          ? revisions::take_snapshot(*member->client, member->origin, **store,
-                                                     workplace, arguments.public_keys)
-                          : revisions::take_snapshot(member->snapshot, member->origin, **store,
-                                                     arguments.public_keys);
+    const auto made = member->client ? revisions::take_snapshot(*member->client, member->origin,
+                                                                **store, workplace, *protection)
+                                     : revisions::take_snapshot(member->snapshot, member->origin,
+                                                                **store, *protection);
+    if (!made && made.error().where == "the store")
+        return fail(Exit::usage, arguments.store + ": " + made.error().what);
     if (!made) return fail(Exit::failed, made.error());
     const revisions::Manifest& taken = made->manifest;
     if (auto tidy = tidy_after(taken, **store, *keep); !tidy)

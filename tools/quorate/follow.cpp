@@ -188,6 +188,9 @@ class Follower {
                              ? serving_member(layout_, cluster_status(layout_))
                              : member_at(arguments_.endpoint, arguments_.keys, scratch_.path());
             if (!found) return tl::unexpected(found.error());
+            auto protection = protection_of(*found, arguments_.public_keys);
+            if (!protection) return tl::unexpected(protection.error());
+            protection_ = std::move(*protection);
             member_ = std::move(*found);
         }
         if (!tail_) resume();
@@ -223,8 +226,9 @@ class Follower {
         const auto former = *std::exchange(former_, {});
         send();
         if (sent_) return;
-        tail_ = revisions::TailWriter::go_on(former, arguments_.public_keys);
-        if (is_another_cluster()) tail_.reset();
+        tail_ = revisions::TailWriter::go_on(former, protection_);
+        if (is_another_cluster() || !can_continue(former.snapshot, member_->origin, protection_))
+            tail_.reset();
     }
 
     Result<void> write_to_spool() {
@@ -355,7 +359,7 @@ class Follower {
     // After a change of the leader or a restart: goes on with what the store has, because a
     // snapshot of a large database takes long. False: nothing there can be used.
     Result<bool> go_on() {
-        if (!arguments_.public_keys.empty()) return false;  // it could not be read back
+        if (!protection_.recipients.empty()) return false;  // it could not be read back
         auto listed = while_reading([&] { return revisions::list_snapshots(*store_); });
         // Credentials that may only write are enough for a snapshot.
         if (!listed && listed.error().kind == FailureKind::refused) return false;
@@ -364,14 +368,14 @@ class Follower {
         const MemberStatus now = member_->client->status(ask_deadline);
         if (!now.answers) return unavailable("does not answer", origin.member);
         std::erase_if(listed->snapshots, [&](const revisions::Manifest& one) {
-            return one.encrypted || one.origin.lineage != origin.lineage ||
-                   one.origin.epoch != origin.epoch || one.origin.etcd_cluster != now.cluster_id;
+            return !can_continue(one, origin, protection_);
         });
         const auto newest =
             while_reading([&] { return revisions::find_point(*store_, *listed, {}, {}); });
         if (!newest || !newest->note.empty() || clock::wall() >= snapshot_after(newest->snapshot))
             return false;
-        auto tail = while_reading([&] { return revisions::TailWriter::go_on(*store_, *newest); });
+        auto tail = while_reading(
+            [&] { return revisions::TailWriter::go_on(*store_, *newest, protection_); });
         if (!tail) {
             warn(text_of(tail.error()));
             return false;
@@ -419,7 +423,7 @@ class Follower {
         auto taken = while_reading([&] {
             return revisions::take_snapshot(*member_->client, member_->origin, *store_,
                                             std::filesystem::temp_directory_path(error),
-                                            arguments_.public_keys);
+                                            protection_);
         });
         if (!taken) {
             member_.reset();
@@ -434,7 +438,7 @@ class Follower {
                   << "; backing up all later changes" << std::endl;
         metrics_.stored(snapshot.size);
         next_proof_ = clock::since_boot() + pace_.proofs;
-        follow({std::move(*taken), arguments_.public_keys});
+        follow({std::move(*taken), protection_});
         // A drill may still read what would be deleted now; the next snapshot does that.
         return while_reading([&] {
             return tidy_after(tail_->snapshot(), *store_, drill_.runs() ? std::nullopt : keep_);
@@ -499,6 +503,7 @@ class Follower {
     local::Layout layout_;
     Scratch scratch_;
     std::optional<ServingMember> member_;
+    revisions::Protection protection_;
     std::optional<revisions::TailWriter> tail_;
     bool is_first_ = true;  // later a new snapshot has its reason
     std::optional<Instant> went_back_at_;

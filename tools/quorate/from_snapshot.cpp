@@ -1,6 +1,7 @@
 #include "tools/quorate/from_snapshot.hpp"
 
 #include <algorithm>
+#include <sstream>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
@@ -12,6 +13,7 @@
 #include "adapters/host/quota.hpp"
 #include "adapters/local/store.hpp"
 #include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/candidates.hpp"
 #include "adapters/revisions/deltas.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/revisions/spool.hpp"
@@ -48,8 +50,10 @@ Result<std::unique_ptr<store::ObjectStore>> store_with_spool(const Source& sourc
 // Takes what turned out to be damaged off the list, so that the rest can still be used: a piece
 // alone, else the whole snapshot that the object belongs to. False: there is no such object.
 bool leave_out(revisions::Listed& listed, const std::string& object) {
-    const std::string snapshot = object.substr(0, object.find_first_of('.', object.find('Z')));
-    const bool is_piece = revisions::is_piece_of(object, snapshot);
+    const auto owner = revisions::snapshot_of(object);
+    if (!owner) return false;
+    const std::string& snapshot = owner->name;
+    const bool is_piece = revisions::piece_of(object, snapshot).has_value();
     if (!is_piece)
         std::erase_if(listed.snapshots,
                       [&](const revisions::Manifest& one) { return one.name == snapshot; });
@@ -58,50 +62,93 @@ bool leave_out(revisions::Listed& listed, const std::string& object) {
            }) > 0;
 }
 
-Result<revisions::Point> find_point(store::ObjectStore& store, revisions::Listed listed,
-                                    const Source& source) {
-    auto& all = listed.snapshots;
-    if (!source.name.empty())
-        std::erase_if(all, [&](const revisions::Manifest& one) { return one.name != source.name; });
-    const auto is_foreign = [&](const revisions::Manifest& one) {
-        return one.origin.lineage != source.cluster;
-    };
-    if (!std::all_of(all.begin(), all.end(), is_foreign)) std::erase_if(all, is_foreign);
-    if (all.empty())
-        return refused(
-            source.name.empty() ? "contains no snapshots" : "has no snapshot named " + source.name,
-            source.place);
-    // A name without a moment means this snapshot, not what came after it.
-    if (!source.name.empty() && source.moment == revisions::Moment{})
-        return revisions::Point{
-            all.front(), all.front().content.revision, all.front().taken_at, {}};
-    return revisions::find_point(store, listed, source.moment, source.private_key);
+fs::path workplace_of(const Source& source) {
+    std::error_code error;
+    return source.workplace.empty() ? fs::temp_directory_path(error) : source.workplace;
 }
 
+// Each value of --signed-by is a key, or a file with some.
+Result<std::vector<std::string>> signers_of(const Source& source) {
+    std::vector<std::string> keys;
+    for (const std::string& given : source.signers) {
+        const std::size_t before = keys.size();
+        std::istringstream words(read_file(given).value_or(std::nullopt).value_or(given));
+        for (std::string word; words >> word;)
+            if (pki::is_public_signing_key(word)) keys.push_back(word);
+        if (keys.size() == before)
+            return refused(
+                "is neither a public key (ed25519: and 64 digits) nor a file with one; quorate "
+                "status shows a cluster's key",
+                "--signed-by " + given);
+    }
+    return keys;
+}
+
+// An option that is ignored would bring back other data than was asked for.
+Result<void> check_has_no_choice(const Source& source, const std::string& what_it_is) {
+    if (!source.signers.empty())
+        return refused(what_it_is + ", which has no signature; give the store, or omit --signed-by",
+                       source.place);
+    if (source.name.empty() && source.cluster.empty() && source.timeline.empty() &&
+        source.moment == revisions::Moment{})
+        return {};
+    return refused(what_it_is +
+                       ", so only its newest state can be restored; omit the options that choose "
+                       "a cluster, a snapshot or a moment",
+                   source.place);
+}
+
+Result<void> check_unchanged(const Source& source, const std::string& sha256) {
+    if (source.sha256.empty() || sha256 == source.sha256) return {};
+    return refused("the snapshot has changed since the restore was planned; plan the restore again",
+                   source.place);
+}
+
+// A snapshot that cannot be read may be the only one of the wanted cluster. Null: each of them is
+// of a timeline that has a whole one too.
+const Failure* damage_of_unknown_cluster(const revisions::Listed& listed) {
+    for (const Failure& one : listed.damaged) {
+        const auto name = revisions::snapshot_of(fs::path(one.where).filename().string());
+        if (name && std::ranges::none_of(listed.snapshots, [&](const revisions::Manifest& whole) {
+                return timeline_tag(whole.origin.etcd_cluster) == name->parts.timeline_tag;
+            }))
+            return &one;
+    }
+    return nullptr;
+}
+
+struct FetchedPoint {
+    revisions::Point point;
+    std::string sha256;
+};
+
 // What is damaged is left out: an older snapshot and more changes may bring back the same.
-Result<revisions::Point> fetch_best(store::ObjectStore& store, revisions::Listed listed,
-                                    const Source& source, const fs::path& to,
-                                    const fs::path& changes) {
+Result<FetchedPoint> fetch_best(store::ObjectStore& store, revisions::Listed listed, Source source,
+                                const fs::path& to, const fs::path& changes) {
+    source.workplace = fs::absolute(to).parent_path();
     for (;;) {
-        auto point = find_point(store, listed, source);
-        Result<void> got;
-        if (point) got = check_room(to, point->snapshot.db_size);
-        if (point && got)
-            got = revisions::fetch_point(store, *point, to, source.private_key, changes);
-        if (point && got) return point;
-        const Failure why = point ? got.error() : point.error();
-        const bool lacks_key = point && point->snapshot.encrypted && source.private_key.empty();
-        if (why.kind != FailureKind::refused || lacks_key || !source.name.empty() ||
+        const auto point = find_in_store(store, listed, source);
+        const auto room = point ? check_room(to, point->snapshot.db_size) : Result<void>();
+        if (!room) return tl::unexpected(room.error());
+        const auto got =
+            point ? revisions::fetch_point(store, *point, to, source.private_key, changes)
+                  : tl::unexpected(point.error());
+        if (got) return FetchedPoint{*point, *got};
+        const Failure& why = got.error();
+        // Every other object would fail in the same way.
+        const bool lacks_key = why.what.find("--identity") != std::string::npos;
+        const bool is_exact = !source.name.empty() && source.moment.revision == Revision{};
+        if (why.kind != FailureKind::refused || lacks_key || is_exact ||
             !leave_out(listed, why.where))
+            return tl::unexpected(why);
+        // The search must not go on with another cluster when this one has nothing left.
+        if (point && source.cluster.empty() && source.timeline.empty() &&
+            std::ranges::none_of(listed.snapshots, [&](const revisions::Manifest& one) {
+                return one.origin.lineage == point->snapshot.origin.lineage;
+            }))
             return tl::unexpected(why);
         warn(text_of(why) + "; skipping it");
     }
-}
-
-tl::unexpected<Failure> in_store(const Failure& failure, const Source& source) {
-    if (failure.where == "the store")
-        return tl::unexpected(Failure{failure.kind, failure.what, source.place});
-    return tl::unexpected(failure);
 }
 
 // Beside snapshots of Quorate they do not count.
@@ -110,15 +157,14 @@ bool has_deltas(const revisions::Listed& listed) {
 }
 
 Result<Fetched> fetch_deltas(store::ObjectStore& store, const Source& source, const fs::path& to) {
-    if (!source.name.empty() || source.moment != revisions::Moment{})
-        return refused(
-            "was written by etcd-backup-restore, so only its newest state can be restored",
-            source.place);
+    if (auto plain = check_has_no_choice(source, "was written by etcd-backup-restore"); !plain)
+        return tl::unexpected(plain.error());
     const auto done = revisions::fetch_with_deltas(store, to);
     if (!done) return refused(text_of(done.error()), source.place);
     if (!done->note.empty()) warn(source.place + ": " + done->note);
     const auto sha256 = revisions::read_trailer(to);
     if (!sha256) return tl::unexpected(sha256.error());
+    if (auto same = check_unchanged(source, *sha256); !same) return tl::unexpected(same.error());
     return Fetched{
         done->full + " and the changes up to revision " + std::to_string(done->revision.value),
         {},
@@ -133,9 +179,12 @@ Result<Bytes> size_of(const fs::path& file) {
     return Bytes{size};
 }
 
-Result<Bytes> check_file(const fs::path& file, const fs::path& private_key) {
-    const Scratch plain(scratch_path(fs::temp_directory_path(), "check"));
-    if (auto unpacked = revisions::unpack_snapshot(file, plain.path(), private_key); !unpacked)
+Result<Bytes> check_file(const fs::path& file, const Source& source) {
+    if (auto one = check_has_no_choice(source, "is a file"); !one)
+        return tl::unexpected(one.error());
+    const Scratch plain(scratch_path(workplace_of(source), "check"));
+    if (auto unpacked = revisions::unpack_snapshot(file, plain.path(), source.private_key);
+        !unpacked)
         return tl::unexpected(unpacked.error());
     const auto content = revisions::read_content(plain.path());
     if (!content) return refused("is damaged: " + content.error().what, file);
@@ -144,16 +193,46 @@ Result<Bytes> check_file(const fs::path& file, const fs::path& private_key) {
 
 }  // namespace
 
-void add_moment(const Verb& verb, MomentArguments& arguments, const std::string& time_option) {
-    verb.add_option(
-        time_option, arguments.time,
-        "use the state at this time, such as 2026-12-22T14:03:00Z; needs a continuous backup");
-    verb.add_option("--revision", arguments.revision, "use the state at this revision")
-        .excludes({time_option});
-    verb.add_option(
-            "--before-delete", arguments.deleted_key,
-            "use the state before this key was deleted, such as /registry/secrets/default/a")
-        .excludes({time_option, "--revision"});
+void add_choice_options(const Verb& verb, Source& source, const std::string& needs) {
+    for (const Option& option :
+         {verb.add_option("--cluster", source.cluster,
+                          "whose backup, by name or id, if the store has several clusters"),
+          verb.add_option("--timeline", source.timeline,
+                          "use this timeline instead of the newest; see quorate snapshot list"),
+          verb.add_option("--signed-by", source.signers,
+                          "accept only what this public key signed, or a file with it; repeatable")
+              .one_value_each_time(),
+          verb.add_option("--identity", source.private_key, identity_help)})
+        if (!needs.empty()) option.needs(needs);
+}
+
+void add_source_options(const Verb& verb, Source& source, MomentArguments& moment,
+                        const std::string& time_option, const std::string& needs) {
+    add_choice_options(verb, source, needs);
+    for (const Option& option :
+         {verb.add_option(time_option, moment.time,
+                          "use the state at this time, such as 2026-12-22T14:03:00Z; needs a "
+                          "continuous backup"),
+          verb.add_option("--revision", moment.revision, "use the state at this revision")
+              .excludes({time_option}),
+          verb.add_option("--before-delete", moment.deleted_key,
+                          "use the state before this key or prefix was deleted, such as "
+                          "/registry/namespaces/prod")
+              .excludes({time_option, "--revision"})})
+        if (!needs.empty()) option.needs(needs);
+}
+
+std::vector<std::string> choice_words(const Source& source) {
+    std::vector<std::string> words;
+    const auto add = [&](const char* option, const std::string& value) {
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    };
+    add("--cluster", source.cluster);
+    add("--timeline", source.timeline);
+    for (const std::string& key : signers_of(source).value_or(source.signers))
+        add("--signed-by", key);
+    add("--identity", source.private_key);
+    return words;
 }
 
 Result<revisions::Moment> moment_of(const MomentArguments& arguments) {
@@ -168,24 +247,76 @@ Result<revisions::Moment> moment_of(const MomentArguments& arguments) {
         moment.deleted_key = *arguments.deleted_key;
     }
     if (!arguments.time) return moment;
-    const auto time = parse_utc(*arguments.time);
-    if (!time) return refused("is not a UTC time such as 2026-12-22T14:03:00Z", *arguments.time);
+    const auto time = parse_rfc3339(*arguments.time);
+    if (!time)
+        return refused("is not a time such as 2026-12-22T14:03:00Z or 2026-12-22T15:03:00+01:00",
+                       *arguments.time);
     if (*time > clock::wall()) return refused("is in the future", *arguments.time);
     moment.time = *time;
     return moment;
 }
 
+Result<revisions::Point> find_in_store(store::ObjectStore& store, const revisions::Listed& listed,
+                                       const Source& source) {
+    const auto signers = signers_of(source);
+    if (!signers) return tl::unexpected(signers.error());
+    if (listed.snapshots.empty() && !listed.damaged.empty())
+        return tl::unexpected(listed.damaged.back());
+    if (listed.snapshots.empty())
+        return refused(
+            "contains no snapshots of Quorate; to restore a file of another tool" +
+                (listed.objects.empty() ? "" : ", such as " + listed.objects.back().name) +
+                ", download it and give its path instead",
+            source.place);
+    auto point = revisions::find_point(
+        store, listed, source.moment, source.private_key, workplace_of(source),
+        {source.asker, source.cluster, source.timeline, *signers, source.name});
+    if (!point && point.error().where == "the store") point.error().where = source.place;
+    const bool is_named = !(source.name + source.cluster + source.timeline).empty();
+    if (const Failure* damage = damage_of_unknown_cluster(listed);
+        damage != nullptr && point && !is_named && signers->empty())
+        return refused(text_of(*damage) + ", and it is the only snapshot of its timeline; to use " +
+                           point->snapshot.name + " of " + point->snapshot.origin.name +
+                           " instead, add --timeline " +
+                           timeline_text(point->snapshot.origin.etcd_cluster),
+                       source.place);
+    // Anybody who can write to the store can add a plain snapshot.
+    if (point && !point->snapshot.encrypted && !source.private_key.empty())
+        return refused(
+            "the backup that would be used, " + point->snapshot.name +
+                ", is not encrypted, although --identity was given; if it is yours, "
+                "omit --identity; otherwise choose another with --signed-by or --snapshot",
+            source.place);
+    return point;
+}
+
+Result<void> check_new_cluster_beside(const std::string& place, const std::string& next_step) {
+    const auto store = store::open_store(place);
+    const auto listed = store ? revisions::list_snapshots(**store) : tl::unexpected(store.error());
+    if (!listed)
+        return refused(
+            "cannot be listed, so it may hold a backup that this new cluster should get (" +
+                text_of(listed.error()) + "); " + next_step,
+            place);
+    const auto others = clusters_with_data(revisions::stored_backups(*listed));
+    if (others.empty()) return {};
+    return refused("already has the backup of " +
+                       revisions::describe_candidates(**store, *listed, others, {}) +
+                       ", and this cluster would begin empty; " + next_step,
+                   place);
+}
+
 Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& changes) {
     if (const auto file = file_of(source)) {
+        if (auto one = check_has_no_choice(source, "is a file"); !one)
+            return tl::unexpected(one.error());
         if (auto unpacked = revisions::unpack_snapshot(*file, to, source.private_key); !unpacked)
             return tl::unexpected(unpacked.error());
         const auto sha256 = revisions::read_trailer(to);
         if (!sha256) return tl::unexpected(sha256.error());
-        if (!source.sha256.empty() && *sha256 != source.sha256)
-            return refused(
-                "the snapshot has changed since the restore was planned; plan the restore again",
-                *file);
-        return Fetched{source.place, {}, {}, *sha256};
+        if (auto same = check_unchanged(source, *sha256); !same)
+            return tl::unexpected(same.error());
+        return Fetched{source.place, {}, {}, *sha256, {}, {}, {}, source.ancestry};
     }
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
@@ -194,28 +325,32 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
     if (has_deltas(*listed)) return fetch_deltas(**store, source, to);
     for (const Failure& one : listed->damaged)
         warn(text_of(one));
-    const auto point = fetch_best(**store, *listed, source, to, changes);
-    if (!point) return in_store(point.error(), source);
-    const auto& all = listed->snapshots;
-    const Lineage& cluster = point->snapshot.origin.lineage;
-    if (source.name.empty() && cluster != source.cluster &&
-        std::any_of(all.begin(), all.end(),
-                    [&](const revisions::Manifest& one) { return one.origin.lineage != cluster; }))
-        warn(source.place + ": has snapshots of several clusters; using a snapshot of cluster " +
-             cluster.value);
+    const auto best = fetch_best(**store, *listed, source, to, changes);
+    if (!best) return tl::unexpected(best.error());
+    if (auto same = check_unchanged(source, best->sha256); !same)
+        return tl::unexpected(same.error());
+    const revisions::Point* const point = &best->point;
+    const revisions::Manifest& snapshot = point->snapshot;
     // A copy of a store may lack what was written last.
     for (const std::string& object : listed->unfinished)
-        if (!all.empty() && object > all.back().name)
+        if (const Leftover left = revisions::snapshot_of(object)->parts;
+            left.timeline_tag == timeline_tag(snapshot.origin.etcd_cluster) &&
+            left.revision > point->revision && source.moment == revisions::Moment{})
             warn(object +
                  ": has no manifest; it is still being written, or was only partly copied");
-    const revisions::Manifest& snapshot = point->snapshot;
     if (!point->note.empty()) warn(source.place + ": " + point->note);
     const std::string later =
         point->revision == snapshot.content.revision
             ? std::string()
             : " and the changes up to revision " + std::to_string(point->revision.value);
-    return Fetched{snapshot.name + later,   snapshot.name,     point->revision, {},
-                   snapshot.origin.lineage, point->complete_at};
+    std::vector<Loss> losses;
+    if (point->has_stale_users)
+        losses.push_back(
+            {LossKind::users, "users, roles or authentication were changed after snapshot " +
+                                  snapshot.name + ", and come back as they were in it"});
+    return Fetched{snapshot.name + later,   snapshot.name,      point->revision, best->sha256,
+                   snapshot.origin.lineage, point->complete_at, losses,          point->ancestry,
+                   snapshot.signer};
 }
 
 bool is_half_begun(const local::Layout& layout) { return present(mark(layout)); }
@@ -228,7 +363,7 @@ Exit unusable(const Failure& failure) {
 }
 
 Result<Bytes> check_source(const Source& source) {
-    if (const auto file = file_of(source)) return check_file(*file, source.private_key);
+    if (const auto file = file_of(source)) return check_file(*file, source);
     std::error_code error;
     if (!store::is_url(source.place) && !fs::exists(source.place, error))
         return refused("no such file or directory", source.place);
@@ -237,12 +372,12 @@ Result<Bytes> check_source(const Source& source) {
     const auto listed = revisions::list_snapshots(**store);
     if (!listed) return tl::unexpected(listed.error());
     if (has_deltas(*listed)) {
-        const Scratch plain(scratch_path(fs::temp_directory_path(), "check"));
+        const Scratch plain(scratch_path(workplace_of(source), "check"));
         const auto done = fetch_deltas(**store, source, plain.path());
         return done ? size_of(plain.path()) : tl::unexpected(done.error());
     }
-    const auto found = find_point(**store, *listed, source);
-    if (!found) return in_store(found.error(), source);
+    const auto found = find_in_store(**store, *listed, source);
+    if (!found) return tl::unexpected(found.error());
     return Bytes{found->snapshot.db_size};
 }
 

@@ -19,7 +19,14 @@ struct MomentArguments {
     std::optional<std::int64_t> revision;
     std::optional<std::string> deleted_key;
 };
-void add_moment(const Verb& verb, MomentArguments& arguments, const std::string& time_option);
+// The options that say whose backup is meant and whom it must come from: --cluster, --timeline,
+// --signed-by and --identity. `needs`: an option without which they mean nothing; empty: none.
+void add_choice_options(const Verb& verb, Source& source, const std::string& needs = {});
+// Those, and the options for a moment.
+void add_source_options(const Verb& verb, Source& source, MomentArguments& moment,
+                        const std::string& time_option, const std::string& needs = {});
+// The same as words, for a command that is printed or run elsewhere.
+std::vector<std::string> choice_words(const Source& source);
 // Refused: a value is empty or not possible, such as a time in the future.
 Result<revisions::Moment> moment_of(const MomentArguments& arguments);
 
@@ -33,7 +40,16 @@ Result<void> note_beginning(const local::Layout& layout);
 // an older one.
 Exit unusable(const Failure& failure);
 
-// The size of its database. Refused: there is no such snapshot.
+// The state in a store that `source` means. Refused: there is none, or a person must choose.
+Result<revisions::Point> find_in_store(store::ObjectStore& store, const revisions::Listed& listed,
+                                       const Source& source);
+
+// A new, empty cluster is about to use this store for its backups. Refused: the store holds the
+// data of another cluster, which this one may be meant to get, or it cannot be listed; the message
+// lists the candidates and ends with `next_step`.
+Result<void> check_new_cluster_beside(const std::string& store, const std::string& next_step);
+
+// The size of its database. Refused: there is no such snapshot, or a person must choose.
 Result<Bytes> check_source(const Source& source);
 
 // No replica of this directory holds data that the snapshot would replace. Refused: one does.

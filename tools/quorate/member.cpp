@@ -1,6 +1,9 @@
 #include "tools/quorate/member.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
@@ -14,12 +17,14 @@
 #include "adapters/etcd/errors.hpp"
 #include "adapters/host/places.hpp"
 #include "adapters/host/private_etcd.hpp"
+#include "adapters/local/record.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/await.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 
@@ -51,16 +56,20 @@ Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::
             found = &member;
     if (found == nullptr) return refused("no member is serving; see quorate status", layout.root());
     const std::string url = text_in(*found, "client_url");
+    const fs::path keys = is_pod(layout) ? fs::path(pod_pki_dir) : layout.pki();
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://"))
-        tls = etcd::Tls{layout.pki() / "ca.crt", layout.pki() / "client.crt",
-                        layout.pki() / "client.key"};
+        tls = etcd::Tls{keys / "ca.crt", keys / "client.crt", keys / "client.key"};
     auto client = etcd::Client::create({url, ""}, tls);
     if (!client) return tl::unexpected(client.error());
+    const ClusterId timeline = (*client)->status(stall_max).cluster_id;
     return ServingMember{
         {Lineage{text_in(status, "lineage")}, Epoch{status["epoch"].get<std::uint64_t>()},
-         text_in(*found, "name"), text_in(*found, "etcd_version")},
-        std::move(*client)};
+         text_in(*found, "name"), text_in(*found, "etcd_version"), timeline,
+         is_pod(layout) ? text_in(status, "home") : cluster_name(layout)},
+        std::move(*client),
+        {},
+        keys / pki::signing_key_file};
 }
 
 constexpr Span patience = seconds(30);
@@ -91,6 +100,38 @@ std::string name_of(etcd::Client& client, MemberId id) {
 
 }  // namespace
 
+std::string cluster_name(const local::Layout& layout) {
+    std::array<char, 256> host{};
+    ::gethostname(host.data(), host.size() - 1);
+    std::error_code error;  // through a link it is the same cluster
+    const fs::path real = fs::weakly_canonical(layout.root(), error);
+    return host.data() + (":" + (error ? layout.root() : real).string());
+}
+
+BackupOwner former_owner(const local::Layout& layout) {
+    const auto record = local::read_record(layout.record());
+    if (!record || !*record) return {};
+    return {(*record)->lineage, (*record)->epoch, (*record)->cluster_id, cluster_name(layout),
+            pki::public_signing_key(layout.pki() / pki::signing_key_file).value_or("")};
+}
+
+BackupOwner backup_owner(const ServingMember& member) {
+    const auto protection = protection_of(member, {});
+    return revisions::owner_of(member.origin, protection ? protection->signing_key.public_key : "");
+}
+
+Result<revisions::Protection> protection_of(const ServingMember& member,
+                                            std::vector<std::string> recipients) {
+    revisions::Protection protection;
+    protection.may_be_plain = std::erase(recipients, "none") > 0;
+    protection.recipients = std::move(recipients);
+    if (member.signing_key.empty()) return protection;
+    auto key = pki::read_signing_key(member.signing_key);
+    if (!key) return tl::unexpected(key.error());
+    protection.signing_key = std::move(*key);
+    return protection;
+}
+
 Result<ServingMember> serving_member(const local::Layout& layout, const nlohmann::json& status) {
     return ready_member(layout, status, false);
 }
@@ -114,9 +155,12 @@ Result<ServingMember> member_at(const std::string& url, const fs::path& keys,
     if (!client) return tl::unexpected(client.error());
     const MemberStatus status = (*client)->status(patience);
     if (!status.answers) return unavailable("does not answer", url);
-    return ServingMember{{Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
-                          name_of(**client, status.member_id), to_text(status.version)},
-                         std::move(*client)};
+    return ServingMember{
+        {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
+         name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},
+        std::move(*client),
+        {},
+        keys.empty() ? keys : keys / pki::signing_key_file};
 }
 
 Result<ServingMember> member_of_files(const fs::path& data, const std::string& etcd,
@@ -148,23 +192,33 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
                                             deadline);
     if (!started) return tl::unexpected(started.error());
     std::shared_ptr<host::PrivateEtcd> runs = std::move(*started);
-    revisions::Origin origin{Lineage{"unknown"}, Epoch{}, data.filename().string(),
-                             to_text(program->version)};
+    const ClusterId timeline = runs->client().status(deadline).cluster_id;
+    const local::Layout home = home_at(home_at(data).root().parent_path());
+    ServingMember member{{Lineage{timeline_text(timeline)}, Epoch{}, data.filename().string(),
+                          to_text(program->version), timeline, cluster_name(home_at(data))},
+                         nullptr};
     if (const auto report = disk::examine({data}); report && report->identity) {
-        origin.lineage = report->identity->lineage;
-        origin.epoch = report->identity->epoch;
+        const auto& record = report->identity->record;
+        const bool of_pod = record && !record->home.empty();
+        member.origin.lineage = report->identity->lineage;
+        member.origin.epoch = report->identity->epoch;
+        member.origin.name = of_pod ? record->home : cluster_name(home);
+        member.signing_key = (of_pod ? data / "pki" / "etcd" : home.pki()) / pki::signing_key_file;
     }
     const auto answer = runs->client().hash(Revision{1}, deadline);  // a snapshot needs the same
     const auto* no = std::get_if<Refused>(&answer);
-    if (no == nullptr || !etcd::is_about_users(*no))
-        return ServingMember{origin, std::shared_ptr<etcd::Client>(runs, &runs->client())};
+    if (no == nullptr || !etcd::is_about_users(*no)) {
+        member.client = std::shared_ptr<etcd::Client>(runs, &runs->client());
+        return member;
+    }
     runs.reset();  // its database has the whole log then
     const fs::path db = scratch / "data" / "member" / "snap" / "db";
     const std::uint64_t size = fs::file_size(db, error);
     if (error) return failed("read", error.value(), db);
     if (auto ended = revisions::write_trailer(db, size); !ended)
         return tl::unexpected(ended.error());
-    return ServingMember{origin, nullptr, db};
+    member.snapshot = db;
+    return member;
 }
 
 }  // namespace quorate::cli

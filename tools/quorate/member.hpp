@@ -5,6 +5,7 @@
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/base/scratch.hpp"
@@ -16,9 +17,23 @@ namespace quorate::cli {
 
 struct ServingMember {
     revisions::Origin origin;
-    std::shared_ptr<etcd::Client> client;  // null: it does not run
-    std::filesystem::path snapshot = {};   // then a plain one of it
+    std::shared_ptr<etcd::Client> client;    // null: it does not run
+    std::filesystem::path snapshot = {};     // then a plain one of it
+    std::filesystem::path signing_key = {};  // the file of the cluster's key; it may be missing
 };
+
+// HOST:DIRECTORY, as the backups of the cluster in this directory name it.
+std::string cluster_name(const local::Layout& layout);
+
+// Whose the backups of this member are.
+BackupOwner backup_owner(const ServingMember& member);
+// The same by the files of a directory where no member serves; without a lineage if it is new.
+BackupOwner former_owner(const local::Layout& layout);
+
+// For what is backed up from this member. `recipients`: the values of --encrypt-to, which may be
+// the word "none". Refused: the signing key is damaged.
+Result<revisions::Protection> protection_of(const ServingMember& member,
+                                            std::vector<std::string> recipients);
 
 // `status`: of the cluster; it is fetched again for up to 10 s if a stalled disk is all that keeps
 // a member from being ready. Refused: no member serves.

@@ -229,6 +229,7 @@ Json status_of_files(const Known& known) {
     const bool paused = known.desired && *known.desired == 0;
     const std::optional<ClusterRecord>& record = known.record;
     return {{"lineage", record ? Json(record->lineage.value) : Json()},
+            {"home", record ? record->home : ""},
             {"epoch", record ? Json(record->epoch.value) : Json()},
             {"desired", known.desired ? Json(*known.desired) : Json()},
             {"phase", paused   ? "paused"
@@ -336,6 +337,7 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
         return answer["view"]["quorum_lost"] == true;
     });
     return {{"lineage", (*view)["lineage"]},
+            {"home", view->value("home", "")},
             {"epoch", (*view)["epoch"]},
             {"desired", desired},
             {"phase", phase_of(known, number, *view, members, parked, answers)},

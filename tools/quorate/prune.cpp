@@ -1,28 +1,33 @@
 #include "tools/quorate/prune.hpp"
 
 #include <algorithm>
-#include <map>
 
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/tail.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/render.hpp"
 
 namespace quorate::cli {
 namespace {
 
-// An upload that began so long ago has ended, however large the store is.
-constexpr Span unfinished_for = hours(24);
-// So long a continuous backup can go back to any moment, whatever the rules say of its snapshots.
-constexpr Span history_for = hours(24);
-
-// Of the same cluster; null: it is the first.
-const revisions::Manifest* one_before(const std::vector<revisions::Manifest>& all,
-                                      const revisions::Manifest& taken) {
-    const auto found = std::find_if(all.rbegin(), all.rend(), [&](const revisions::Manifest& one) {
-        return one.taken_at < taken.taken_at && one.origin.lineage == taken.origin.lineage;
-    });
-    return found == all.rend() ? nullptr : &*found;
+void warn_of(const revisions::Manifest& snapshot, RetentionVerdict::Oddity oddity) {
+    switch (oddity) {
+        case RetentionVerdict::Oddity::none:
+            return;
+        case RetentionVerdict::Oddity::dated_after_now:
+            return warn(snapshot.name + ": is dated " + utc_text(snapshot.taken_at) +
+                        ", so a clock is or was wrong; it stays and counts for no rule; to delete "
+                        "it: quorate snapshot delete");
+        case RetentionVerdict::Oddity::before_shrinking:
+            return warn(snapshot.name + ": holds " + render_keys(snapshot.content.keys) +
+                        ", and the next snapshot less than half of them, so it stays; if the "
+                        "deletion was meant, run quorate snapshot prune");
+        case RetentionVerdict::Oddity::order_unknown:
+            return warn(snapshot.name +
+                        ": has a later state than a snapshot that was taken after it, so nothing "
+                        "of this cluster is deleted; delete the unwanted history with quorate "
+                        "snapshot delete");
+    }
 }
 
 }  // namespace
@@ -34,57 +39,48 @@ Result<std::optional<revisions::Retention>> retention_of(const std::string& keep
     return *parsed;
 }
 
-Surplus find_surplus(const revisions::Listed& listed, const revisions::Retention& keep,
-                     const Lineage& only) {
+Surplus find_surplus(const revisions::Listed& listed, const PruneRequest& request) {
     for (const Failure& one : listed.damaged)
         warn(text_of(one));
-    std::map<std::string, std::vector<revisions::Manifest>> clusters;
-    for (const revisions::Manifest& one : listed.snapshots)
-        if (only.value.empty() || one.origin.lineage == only)
-            clusters[one.origin.lineage.value].push_back(one);
-    const Instant now = clock::wall();
+    const std::vector<StoredBackup> backups = revisions::stored_backups(listed);
+    const std::vector<RetentionVerdict> verdicts = judge_backups(backups, request);
     Surplus surplus;
-    for (const auto& [cluster, snapshots] : clusters) {
-        std::vector<revisions::Taken> all;
-        for (const revisions::Manifest& one : snapshots)
-            all.push_back({one.taken_at, one.proof.has_value(),
-                           revisions::drilled_at(listed.objects, one.name) != Instant{}});
-        auto reasons = revisions::reasons_to_keep(all, keep, now);
-        for (std::size_t i = 0; i < all.size(); ++i) {
-            const auto pieces = revisions::pieces_of(listed.objects, snapshots[i]);
-            if (reasons[i].empty() && !pieces.empty() &&
-                pieces.back().complete_at > now - history_for)
-                reasons[i] = "has changes from the last 24 hours";
-        }
-        for (std::size_t i = 0; i < all.size(); ++i)
-            if (reasons[i].empty())
-                surplus.snapshots.push_back(snapshots[i]);
-            else
-                surplus.kept.push_back({snapshots[i], reasons[i]});
+    for (std::size_t i = 0; i < verdicts.size(); ++i) {
+        warn_of(listed.snapshots[i], verdicts[i].oddity);
+        if (verdicts[i].may_go())
+            surplus.snapshots.push_back(listed.snapshots[i]);
+        else if (verdicts[i].is_judged)
+            surplus.kept.push_back({listed.snapshots[i], verdicts[i].reasons});
     }
     for (const std::string& object : listed.unfinished)
-        if (revisions::is_older(object, now - unfinished_for)) surplus.unfinished.push_back(object);
+        if (may_delete(revisions::snapshot_of(object)->parts, backups, request))
+            surplus.unfinished.push_back(object);
     return surplus;
 }
 
 std::string render(const Surplus& surplus) {
-    std::vector<std::vector<std::string>> rows{{"NAME", "SIZE", "REASON TO KEEP"}};
+    std::vector<std::vector<std::string>> rows{{"NAME", "CLUSTER", "SIZE", "REASON TO KEEP"}};
     for (const auto& [snapshot, reason] : surplus.kept)
-        rows.push_back({snapshot.name, render_size(snapshot.size), reason});
+        rows.push_back({snapshot.name, snapshot.origin.name, render_size(snapshot.size), reason});
     for (const revisions::Manifest& one : surplus.snapshots)
-        rows.push_back({one.name, render_size(one.size), "- (delete)"});
+        rows.push_back({one.name, one.origin.name, render_size(one.size), "- (delete)"});
     for (const std::string& object : surplus.unfinished)
-        rows.push_back({object, "", "- (delete this unfinished object)"});
+        rows.push_back({object, "", "", "- (delete this unfinished object)"});
     return render_table(rows);
 }
 
 Result<void> delete_surplus(store::ObjectStore& store, const revisions::Listed& listed,
                             const Surplus& surplus) {
-    for (const revisions::Manifest& one : surplus.snapshots)
+    for (const revisions::Manifest& one : surplus.snapshots) {
         if (auto gone = revisions::delete_snapshot(store, listed.objects, one.name); !gone)
             return gone;
-    for (const std::string& object : surplus.unfinished)
+        warn("deleted snapshot " + one.name + " (" + render_keys(one.content.keys) +
+             ") and the changes after it");
+    }
+    for (const std::string& object : surplus.unfinished) {
         if (auto gone = store.remove(object); !gone) return gone;
+        warn("deleted " + object + ", which an interrupted upload or deletion had left");
+    }
     return {};
 }
 
@@ -93,17 +89,20 @@ Result<void> tidy_after(const revisions::Manifest& taken, store::ObjectStore& st
     const auto listed = revisions::list_snapshots(store);
     // Credentials that may only write are enough for a snapshot.
     if (!listed) return keep ? Result<void>(tl::unexpected(listed.error())) : Result<void>();
-    const revisions::Manifest* before = one_before(listed->snapshots, taken);
-    if (before != nullptr && taken.content.keys < before->content.keys / 2) {
+    const auto own = std::ranges::find(listed->snapshots, taken.name, &revisions::Manifest::name);
+    if (own == listed->snapshots.end())
+        return unavailable("was written, but the store does not list it; nothing was deleted",
+                           taken.name);
+    const auto index = static_cast<std::size_t>(own - listed->snapshots.begin());
+    if (keep)
+        return delete_surplus(store, *listed, find_surplus(*listed, {*keep, clock::wall(), index}));
+    const auto before = std::find_if(
+        std::make_reverse_iterator(own), listed->snapshots.rend(),
+        [&](const revisions::Manifest& one) { return one.origin.lineage == taken.origin.lineage; });
+    if (before != listed->snapshots.rend() && taken.content.keys < before->content.keys / 2)
         warn(taken.name + ": holds " + render_keys(taken.content.keys) +
-             "; the previous snapshot held " + std::to_string(before->content.keys) +
-             (keep ? ". Nothing was deleted from the store; if this is expected, run quorate "
-                     "snapshot prune"
-                   : ""));
-        return {};
-    }
-    if (!keep) return {};
-    return delete_surplus(store, *listed, find_surplus(*listed, *keep, taken.origin.lineage));
+             "; the previous snapshot held " + std::to_string(before->content.keys));
+    return {};
 }
 
 }  // namespace quorate::cli

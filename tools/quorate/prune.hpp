@@ -1,4 +1,5 @@
-// Snapshots that no rule of a retention keeps, and what killed uploads have left.
+// Deletes from a store what the rules of the core let go (core/rules/backup_retention.hpp), and
+// prints each deletion.
 #pragma once
 
 #include <optional>
@@ -25,18 +26,18 @@ struct Surplus {
     std::size_t count() const { return snapshots.size() + unfinished.size(); }
 };
 
-// By the rules for each cluster apart. `only`: the cluster to look at; empty: all. Warns of damaged
-// snapshots, which are neither kept nor deleted.
-Surplus find_surplus(const revisions::Listed& listed, const revisions::Retention& keep,
-                     const Lineage& only = {});
+// Warns of damaged snapshots, which are neither kept nor deleted, and of what stays although no
+// rule keeps it.
+Surplus find_surplus(const revisions::Listed& listed, const PruneRequest& request);
 
 std::string render(const Surplus& surplus);
 
+// Prints a line on stderr for each snapshot and each unfinished object.
 Result<void> delete_surplus(store::ObjectStore& store, const revisions::Listed& listed,
                             const Surplus& surplus);
 
-// After each new snapshot: deletes what `keep` does not keep. When the new one holds less than half
-// of the keys of the one before it, warns and deletes nothing.
+// After each new snapshot: deletes those of the same cluster that `keep` does not keep. Warns when
+// the new one holds less than half of the keys of the one before it.
 Result<void> tidy_after(const revisions::Manifest& taken, store::ObjectStore& store,
                         const std::optional<revisions::Retention>& keep);
 

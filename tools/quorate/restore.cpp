@@ -72,10 +72,12 @@ Exit plan(RestoreArguments arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    if (auto found = check_source(arguments.source); !found)
-        return fail(Exit::usage, found.error());
     const Json status = cluster_status(layout);
     const auto member = serving_member(layout, status);
+    arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
+    arguments.source.workplace = layout.root();
+    if (auto found = check_source(arguments.source); !found)
+        return fail(Exit::usage, found.error());
     if (!member)
         return fail(Exit::refused, text_of(member.error()) + "; if all volumes are lost: " +
                                        command_to_begin_again(layout, arguments.source.place));
@@ -85,6 +87,8 @@ Exit plan(RestoreArguments arguments) {
     // `apply` may run in another directory.
     if (fs::exists(arguments.source.place))
         arguments.source.place = fs::absolute(arguments.source.place);
+    if (!arguments.source.private_key.empty())
+        arguments.source.private_key = fs::absolute(arguments.source.private_key);
     auto preview = preview_restore(arguments.source, &*member, scratch.path());
     if (!preview) return preview.error();
     const auto place = place_of(layout);
@@ -207,9 +211,8 @@ void add_restore(const Verb& program) {
         .required();
     planned.add_option("--snapshot", arguments->source.name,
                        "snapshot in the store; default: the newest");
-    planned.add_option("--identity", arguments->source.private_key, identity_help);
-    add_moment(planned, arguments->moment, "--to");
     add_give_up(planned, arguments->source.give_up);
+    add_source_options(planned, arguments->source, arguments->moment, "--to");
     planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(planned, arguments->output);
     planned.runs([arguments] { return plan(*arguments); });

@@ -45,7 +45,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
                                                    const ServingMember* member,
                                                    const std::filesystem::path& folder) {
     Source wanted = source;
-    if (member != nullptr) wanted.cluster = member->origin.lineage;
+    if (member != nullptr) wanted.asker = backup_owner(*member);
     const Instant began = clock::since_boot();
     const auto fetched = fetch(wanted, folder / "snapshot.db");
     if (!fetched) return tl::unexpected(unusable(fetched.error()));
@@ -60,6 +60,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.plan.source.name = fetched->snapshot;
     preview.plan.source.moment = {.revision = fetched->revision};
     preview.plan.source.sha256 = fetched->sha256;
+    preview.plan.source.ancestry = fetched->ancestry;
     preview.plan.name = fetched->title;
     if (member == nullptr) return preview;
     if (fetched->cluster != member->origin.lineage) preview.other = fetched->cluster;

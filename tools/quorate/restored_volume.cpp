@@ -10,6 +10,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/host/private_etcd.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/record_edits.hpp"
 #include "tools/cli/exit.hpp"
@@ -97,12 +98,15 @@ struct RestoredVolume::Parts {
     }
 
     // Of a store that begins after all revisions that clients may have seen.
-    Result<void> make_later_data(Revision served) {
+    Result<void> make_later_data(Revision served, const std::vector<Fork>& ancestry) {
         const auto tool = host::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
-        const auto done =
-            host::restore_compacted(*tool, member_from(without_keys()),
-                                    {snapshot(), served, revisions_since(), changes()}, deadline);
+        const host::RestoredMember member = member_from(without_keys());
+        const auto done = host::restore_compacted(
+            *tool, member,
+            {snapshot(), served, revisions_since(), changes(),
+             revisions::ancestry_record(record.lineage, record.epoch, ancestry)},
+            deadline);
         if (!done) return tl::unexpected(done.error());
         if (done->authentication_is_off)
             warn(
@@ -189,7 +193,7 @@ Result<std::string> RestoredVolume::prepare(const Source& source, Revision serve
         return tl::unexpected(agreed.error());
     if (auto fits = check_size(parts_->place, parts_->snapshot()); !fits)
         return tl::unexpected(advised(fits.error(), volume));
-    if (auto made = parts_->make_later_data(served); !made)
+    if (auto made = parts_->make_later_data(served, fetched->ancestry); !made)
         return tl::unexpected(advised(made.error(), volume));
     parts_->delete_sources();
     return std::move(fetched->title);

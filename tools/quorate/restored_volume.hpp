@@ -23,23 +23,30 @@ struct Source {
     std::string name;                  // of a snapshot in the store; empty: the newest
     std::string private_key = {};      // file, for one that is encrypted
     revisions::Moment moment = {};     // of a continuous backup; none and no name: the newest
-    std::string sha256 = {};           // of the snapshot in a file, in hex; empty: any
-    Lineage cluster = {};              // whose snapshots are taken first; empty: any
+    std::string sha256 = {};           // Fetched::sha256 of the plan; empty: any
+    BackupOwner asker = {};            // the cluster that is restored, if it still knows itself
     std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
     Consent give_up = {};              // the losses that a person has agreed to
+    std::string cluster = {};          // these two as in BackupRequest
+    std::string timeline = {};
+    std::vector<std::string> signers = {};  // public keys, or files that hold some
+    std::vector<Fork> ancestry = {};        // for a file that was fetched from a store
+    std::filesystem::path workplace = {};   // has room for the database; empty: $TMPDIR
 };
 
 inline constexpr const char* identity_help =
     "private key file (age or SSH), for an encrypted snapshot";
 
 struct Fetched {
-    std::string title;              // for people
-    std::string snapshot;           // its name in the store; empty: the source is a file
-    Revision revision;              // that was fetched, by the changes after the snapshot
-    std::string sha256 = {};        // of what a file held, in hex
-    Lineage cluster = {};           // that a snapshot in a store was taken from
-    Instant at = {};                // when it was taken, or the last change written; 0: not known
-    std::vector<Loss> losses = {};  // what the source has, or had, and the fetched file lacks
+    std::string title;                // for people
+    std::string snapshot;             // its name in the store; empty: the source is a file
+    Revision revision;                // that was fetched, by the changes after the snapshot
+    std::string sha256 = {};          // of the content, in hex
+    Lineage cluster = {};             // that a snapshot in a store was taken from
+    Instant at = {};                  // when it was taken, or the last change written; 0: not known
+    std::vector<Loss> losses = {};    // what the source has, or had, and the fetched file lacks
+    std::vector<Fork> ancestry = {};  // of the timeline that begins with it
+    std::string signer = {};          // of a snapshot in a store; empty: it is not signed
 };
 
 // Writes the plain snapshot of etcd to a file. `changes`: as in revisions::fetch_point.

@@ -48,13 +48,12 @@ struct CreateArguments : NewSnapshotArguments {
 struct SnapshotArguments {
     std::string output = "text";
     std::string store;
-    std::string name;
+    Source source;  // without its place
     std::string to;
     std::string etcd;
     std::vector<std::string> names;
     std::string keep;
     bool yes = false;
-    std::string private_key;
     MomentArguments moment;
 };
 
@@ -70,31 +69,34 @@ std::string render_reach(const std::vector<store::Object>& objects, const Manife
     return std::to_string(pieces.back().last.value) + " of " + utc_text(pieces.back().complete_at);
 }
 
+std::string render_parent(const Manifest& one) {
+    if (one.ancestry.empty()) return "-";
+    const Fork& fork = one.ancestry.front();
+    return timeline_text(fork.parent.timeline) + " at " + std::to_string(fork.at.value);
+}
+
 std::string render(const std::vector<Manifest>& all, const std::vector<store::Object>& objects) {
-    std::vector<std::vector<std::string>> rows{{"NAME", "TAKEN", "REVISION", "CHANGES UP TO",
-                                                "KEYS", "DB", "SIZE", "PROVEN", "ENCRYPTED",
-                                                "MEMBER", "ETCD", "CLUSTER"}};
+    std::vector<std::vector<std::string>> rows{
+        {"NAME", "TAKEN", "REVISION", "CHANGES UP TO", "KEYS", "DB", "SIZE", "PROVEN", "ENCRYPTED",
+         "SIGNED", "ETCD", "CLUSTER", "ID", "TIMELINE", "PARENT"}};
     for (const Manifest& one : all)
         rows.push_back(
             {one.name, utc_text(one.taken_at), std::to_string(one.content.revision.value),
              render_reach(objects, one), std::to_string(one.content.keys), render_size(one.db_size),
              render_size(one.size), render_proof(one, revisions::drilled_at(objects, one.name)),
-             one.encrypted ? "age" : "-", one.origin.member, one.origin.etcd_version,
-             one.origin.lineage.value});
+             one.encrypted ? "age" : "-", one.signer.empty() ? "no" : one.signer.substr(0, 16),
+             one.origin.etcd_version, one.origin.name, one.origin.lineage.value.substr(0, 8),
+             timeline_text(one.origin.etcd_cluster), render_parent(one)});
     return render_table(rows);
 }
 
 Exit create(CreateArguments arguments) {
     const local::Layout layout = home_at(arguments.dir);
-    if (is_pod(layout) && arguments.endpoint.empty() && arguments.data.empty()) {
-        arguments.endpoint = pod_client_url;
-        arguments.keys = pod_pki_dir;
-    }
     const bool here = arguments.endpoint.empty() && arguments.data.empty();
     std::error_code error;
     const std::filesystem::path workplace =
-        here ? layout.root() : std::filesystem::temp_directory_path(error);
-    if (here)
+        here && !is_pod(layout) ? layout.root() : std::filesystem::temp_directory_path(error);
+    if (here && !is_pod(layout))
         if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const Scratch scratch(scratch_path(workplace, "snapshot"));
     return create_snapshot(arguments, workplace, [&] {
@@ -129,23 +131,27 @@ Exit list(const SnapshotArguments& arguments) {
     return Exit::ok;
 }
 
-// The named one; without a name the newest.
-tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const std::string& name) {
+// The snapshot of the state that `source` means.
+tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const Source& source) {
     const auto listed = revisions::list_snapshots(store);
     if (!listed) return tl::unexpected(fail(Exit::failed, listed.error()));
-    const auto& all = listed->snapshots;
-    const auto found = std::find_if(all.rbegin(), all.rend(), [&](const Manifest& one) {
-        return name.empty() || one.name == name;
-    });
+    Source newest = source;
+    newest.moment = {};
+    const auto point = find_in_store(store, *listed, newest);
     for (const Failure& one : listed->damaged) {
-        if (found == all.rend() && one.where.starts_with(name))
+        if (!point && (listed->snapshots.empty() ||
+                       (!source.name.empty() && one.where.starts_with(source.name))))
             return tl::unexpected(fail(Exit::snapshot, one));
-        if (name.empty()) warn(text_of(one));
+        if (source.name.empty()) warn(text_of(one));
     }
-    if (found != all.rend()) return *found;
-    return tl::unexpected(
-        fail(Exit::usage, name.empty() ? "no snapshots found"
-                                       : name + ": no such snapshot; see quorate snapshot list"));
+    if (!point) return tl::unexpected(fail(Exit::usage, point.error()));
+    return point->snapshot;
+}
+
+Source source_of(const SnapshotArguments& arguments) {
+    Source source = arguments.source;
+    source.place = arguments.store;
+    return source;
 }
 
 Exit print(const std::filesystem::path& file) {
@@ -159,13 +165,14 @@ Exit get(const SnapshotArguments& arguments) {
     std::error_code error;
     const Scratch copy(scratch_path(std::filesystem::temp_directory_path(error), "snapshot"));
     const std::filesystem::path to = prints ? copy.path() : std::filesystem::path(arguments.to);
-    Source source{arguments.store, arguments.name, arguments.private_key};
+    Source source = source_of(arguments);
+    source.workplace = std::filesystem::absolute(to).parent_path();
     const auto moment = moment_of(arguments.moment);
     if (!moment) return fail(Exit::usage, moment.error());
     source.moment = *moment;
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
-    if (const auto one = chosen(**store, arguments.name); !one) return one.error();
+    if (const auto one = chosen(**store, source); !one) return one.error();
     if (auto found = check_source(source); !found) return fail(Exit::usage, found.error());
     if (parse_utc(arguments.to))
         return fail(Exit::usage,
@@ -192,12 +199,12 @@ Exit verify(const SnapshotArguments& arguments) {
     if (!etcd) return fail(Exit::usage, etcd.error());
     if (auto tool = host::restore_tool(etcd->path, etcd->version); !tool)
         return fail(Exit::usage, tool.error());
-    const auto one = chosen(**store, arguments.name);
+    const auto one = chosen(**store, source_of(arguments));
     if (!one) return one.error();
     std::error_code error;
     const auto workplace = std::filesystem::temp_directory_path(error);
     const auto served = host::verify_snapshot(
-        **store, *one, {etcd->path, etcd->version, workplace, arguments.private_key});
+        **store, *one, {etcd->path, etcd->version, workplace, arguments.source.private_key});
     if (!served) return unusable(served.error());
     std::cout << one->name << ": etcd " << to_text(etcd->version) << " restored it and served "
               << render_keys(served->keys) << " at revision " << served->revision.value
@@ -215,10 +222,11 @@ Exit erase(const SnapshotArguments& arguments) {
                 return object.name == revisions::manifest_object(name);
             }))
             return fail(Exit::usage, name + ": no such snapshot; see quorate snapshot list");
-    for (const std::string& name : arguments.names)
+    for (const std::string& name : arguments.names) {
         if (auto gone = revisions::delete_snapshot(**store, *objects, name); !gone)
             return fail(Exit::failed, gone.error());
-    std::cout << "done" << std::endl;
+        std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
+    }
     return Exit::ok;
 }
 
@@ -229,7 +237,7 @@ Exit prune(const SnapshotArguments& arguments) {
     if (!store) return fail(Exit::usage, store.error());
     const auto listed = revisions::list_snapshots(**store);
     if (!listed) return fail(Exit::failed, listed.error());
-    const Surplus surplus = find_surplus(*listed, *keep);
+    const Surplus surplus = find_surplus(*listed, {*keep, clock::wall()});
     std::cout << render(surplus);
     const std::size_t count = surplus.count();
     if (!arguments.yes) {
@@ -255,9 +263,9 @@ Exit check(const SnapshotArguments& arguments) {
 // The words of a verb that reads one snapshot.
 Words named(const char* verb, const SnapshotArguments& arguments) {
     Words words{verb, arguments.store};
-    if (!arguments.name.empty()) words.push_back(arguments.name);
-    if (!arguments.private_key.empty())
-        words.insert(words.end(), {"--identity", arguments.private_key});
+    if (!arguments.source.name.empty()) words.push_back(arguments.source.name);
+    for (std::string& word : choice_words(arguments.source))
+        words.push_back(std::move(word));
     return words;
 }
 
@@ -309,10 +317,9 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
     runs(listed, list, [](const auto& a) { return Words{"list", a.store, "--output", a.output}; });
 
     const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
-    got.add_option("name", arguments->name, "snapshot name; default: the newest");
+    got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     got.add_option("--to", arguments->to, "output file, or - for stdout").required();
-    got.add_option("--identity", arguments->private_key, identity_help);
-    add_moment(got, arguments->moment, "--at");
+    add_source_options(got, arguments->source, arguments->moment, "--at");
     runs(got, get, [](const auto& a) {
         Words words = named("get", a);
         if (a.moment.time) words.insert(words.end(), {"--at", *a.moment.time});
@@ -326,9 +333,9 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
 
     const Verb verified =
         add("verify", "verifies a snapshot by restoring it into a temporary etcd");
-    verified.add_option("name", arguments->name, "snapshot name; default: the newest");
+    verified.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     verified.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
-    verified.add_option("--identity", arguments->private_key, identity_help);
+    add_choice_options(verified, arguments->source);
     runs(verified, verify, [](const auto& a) { return named("verify", a); });
 
     const Verb deleted = add("delete", "deletes the named snapshots");

@@ -34,6 +34,7 @@
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/live.hpp"
+#include "tools/quorate/member.hpp"
 #include "tools/quorate/migration_state.hpp"
 #include "tools/quorate/prune.hpp"
 #include "tools/quorate/restore_plan.hpp"
@@ -60,6 +61,8 @@ struct UpArguments {
     std::vector<std::string> unset;
     std::string backup;
     Source from;
+    MomentArguments moment;
+    bool begins_empty = false;
 };
 
 struct Plan {
@@ -216,14 +219,27 @@ Result<Desired> desired_of(const UpArguments& arguments, const local::Layout& la
 Source source_for(const UpArguments& arguments, const local::Layout& layout) {
     Source source = arguments.from;
     source.spool = layout.spool();
-    if (const auto record = local::read_record(layout.record()); record && *record)
-        source.cluster = (*record)->lineage;
+    source.asker = former_owner(layout);
+    source.moment = moment_of(arguments.moment).value_or(revisions::Moment{});
+    for (source.workplace = layout.root(); !present(source.workplace);)
+        source.workplace = source.workplace.parent_path();
     return source;
+}
+
+// Where a machine was lost, a script starts the new one with the old command.
+Result<void> check_empty_beginning(const UpArguments& arguments, const Plan& plan) {
+    const std::string& store = plan.setup.choices.backup_store;
+    const auto record = local::read_record(plan.layout.record());
+    const bool is_new = record && !(*record && is_founded(**record)) &&
+                        check_volumes_are_empty(plan.layout).has_value();
+    if (store.empty() || !is_new || arguments.begins_empty) return {};
+    return check_new_cluster_beside(store, "to restore it, add --from " + as_word(store) +
+                                               "; to begin empty beside it, add --begin-empty");
 }
 
 Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (arguments.from.place.empty()) {
-        if (!is_half_begun(plan.layout)) return {};
+        if (!is_half_begun(plan.layout)) return check_empty_beginning(arguments, plan);
         if (const auto restore = read_restore_plan(plan.layout))
             return refused("a restore was interrupted; repeat it: quorate restore apply --token " +
                                restore->token + in_dir(plan.layout),
@@ -240,6 +256,8 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     }
     if (plan.desired.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
+    if (const auto moment = moment_of(arguments.moment); !moment)
+        return tl::unexpected(moment.error());
     const auto size = check_source(source_for(arguments, plan.layout));
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
@@ -319,7 +337,7 @@ Result<void> ensure_certificates(const std::filesystem::path& pki) {
         auto made = pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i}));
         if (!made) return made;
     }
-    return {};
+    return pki::ensure_signing_key(pki / pki::signing_key_file);
 }
 
 // Makes folders private that an earlier release created. Agents do this for their journals and
@@ -518,8 +536,11 @@ void add_up(const Verb& program) {
     verb.add_option("--snapshot", arguments->from.name,
                     "snapshot in the store; default: the newest")
         .needs("--from");
-    verb.add_option("--identity", arguments->from.private_key, identity_help).needs("--from");
     add_give_up(verb, arguments->from.give_up).needs("--from");
+    add_source_options(verb, arguments->from, arguments->moment, "--to", "--from");
+    verb.add_flag("--begin-empty", arguments->begins_empty,
+                  "create an empty cluster although its backup store has another cluster's data")
+        .excludes({"--from"});
     verb.add_option("--backup", arguments->backup,
                     "back up continuously to file:///path, s3://bucket/prefix or "
                     "oci://registry/repository; none turns it off");

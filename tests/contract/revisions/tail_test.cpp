@@ -15,6 +15,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/spool.hpp"
 #include "adapters/revisions/tail_writer.hpp"
 #include "adapters/store/packing.hpp"
@@ -469,15 +470,105 @@ TEST_F(Tail, SetsADamagedFileOfItsSpoolAside) {
     EXPECT_FALSE(*tail.is_whole(*store, tail.reached())) << "so a new snapshot follows";
 }
 
-// An etcd without Quorate was restored: the newest snapshot has the lower revision.
-TEST_F(Tail, TheNewestIsOfTheLatestTime) {
-    write(5);
-    const Manifest before = snapshot();
-    Manifest after = before;
-    after.taken_at = before.taken_at + seconds(5);
-    after.content.revision = Revision{before.content.revision.value - 2};
-    EXPECT_EQ(after.content.revision,
-              find_point(*store, {{before, after}, {}, {}, {}}, {}, {})->revision);
+struct SignedTail : Tail {
+    // A snapshot and two pieces.
+    void back_up() {
+        TailWriter tail(*take_snapshot(client(), origin, *store, dir / "work", protection),
+                        protection);
+        for (int i = 0; i < 2; ++i) {
+            write(5);
+            ASSERT_TRUE(tail.take(client(), next(tail)));
+            ASSERT_TRUE(tail.write(*store));
+        }
+    }
+    Result<std::string> fetch_newest() {
+        const auto point = find({});
+        return point ? fetch_point(*store, *point, dir / "x.db", {})
+                     : tl::unexpected(point.error());
+    }
+
+    const Origin origin{Lineage{"0c6e"}, Epoch{1}, "a", "3"};
+    const Protection protection{{}, *pki::new_signing_key()};
+};
+
+TEST_F(SignedTail, ComesBackWhole) {
+    back_up();
+    EXPECT_EQ(find({})->snapshot.signer, protection.signing_key.public_key);
+    expect_equal(client().status(patience).revision);
+}
+
+TEST_F(SignedTail, RefusesAPieceThatIsUnsignedOrSignedByAnotherKey) {
+    back_up();
+    const Point real = *find({});
+    etcd::Change evil;
+    evil.revision = Revision{real.revision.value + 1};
+    evil.record = new_record("evil", "", evil.revision.value);
+    for (const Protection& forger : {Protection{}, Protection{{}, *pki::new_signing_key()}}) {
+        ASSERT_TRUE(write_piece(*store, real.snapshot, {evil}, {}, now, forger));
+        const auto got = fetch_newest();
+        ASSERT_FALSE(got);
+        EXPECT_NE(got.error().what.find("forged"), std::string::npos) << got.error().what;
+        ASSERT_TRUE(store->remove(got.error().where));
+    }
+}
+
+TEST_F(SignedTail, RefusesAPieceUnderAnotherName) {
+    back_up();
+    const std::vector<Piece> pieces = find({})->pieces;
+    std::string later = pieces[1].object;
+    later.replace(later.rfind(".20"), 3, ".21");
+    fs::rename(place / pieces[1].object, place / later);
+    EXPECT_FALSE(fetch_newest());
+}
+
+TEST_F(SignedTail, RefusesAManifestThatWasChangedWithItsHash) {
+    back_up();
+    Manifest changed = find({})->snapshot;
+    changed.sha256 = std::string(64, '0');
+    const auto parsed = parse_manifest(to_json(changed), "x.json");
+    ASSERT_FALSE(parsed);
+    EXPECT_NE(parsed.error().what.find("forged"), std::string::npos);
+}
+
+TEST_F(Tail, HasOneDigestHoweverItIsCutAndAnotherWhenAChangeDiffers) {
+    const Manifest first = snapshot();
+    write(30);
+    const auto digest_in_pieces_of = [&](std::size_t size, const auto& change) {
+        for (const Piece& piece : pieces_of(*store->objects(), first))
+            EXPECT_TRUE(store->remove(piece.object));
+        follow(first, size);
+        change();
+        return *fetch_point(*store, *find({}), dir / "x.db", {});
+    };
+    const std::string digest = digest_in_pieces_of(7, [] {});
+    EXPECT_EQ(digest_in_pieces_of(100, [] {}), digest);
+    EXPECT_NE(digest_in_pieces_of(100,
+                                  [&] {
+                                      auto changes = next(TailWriter({first, {}}, {}));
+                                      changes.back().record.back() ^= 1;
+                                      EXPECT_TRUE(store->remove(find({})->pieces[0].object));
+                                      EXPECT_TRUE(write_piece(*store, first, changes, {}, now, {}));
+                                  }),
+              digest);
+}
+
+TEST_F(Tail, StopsAtTheSizeThatItsManifestStates) {
+    write(100);
+    Manifest small = snapshot();
+    small.db_size = 20 << 10;
+    const auto got = fetch_snapshot(*store, small, dir / "x.db");
+    ASSERT_FALSE(got);
+    EXPECT_NE(got.error().what.find("unpacks to more"), std::string::npos) << got.error().what;
+}
+
+TEST_F(Tail, SaysThatItLacksUsersWhoChangedAfterItsSnapshot) {
+    const Manifest first = snapshot();
+    write(10);
+    follow(first, 100);
+    const Revision changed{first.content.revision.value + 3};
+    ASSERT_TRUE(note_users_changed(*store, first.name, changed));
+    EXPECT_TRUE(find({})->has_stale_users);
+    EXPECT_FALSE(find({.revision = changed})->has_stale_users);
 }
 
 // gardener/etcd-backup-restore#749: the newest snapshot was cut off.

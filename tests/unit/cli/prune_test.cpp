@@ -20,6 +20,8 @@ revisions::Manifest put_snapshot(test::MemoryStore& store, Instant taken_at) {
     manifest.taken_at = taken_at;
     manifest.name = utc_stamp_ms(taken_at) + "-r1";
     manifest.origin.lineage = Lineage{"0c6e"};
+    manifest.content.revision = Revision{1};
+    manifest.sha256 = "ab12";
     store.bytes_of[revisions::manifest_object(manifest.name)] = revisions::to_json(manifest);
     store.bytes_of[manifest.name + ".db.zst"] = "";
     for (int i = 2; i < 2 + changes; ++i)
@@ -59,6 +61,27 @@ TEST(Prune, KeepsWhatADrillRestoredLast) {
     ASSERT_TRUE(tidy_after(next, store, *revisions::parse_retention("last=1")));
     EXPECT_EQ(store.bytes_of.size(), 101U);
     EXPECT_TRUE(has(next));
+}
+
+TEST(Prune, LeavesTheFilesOfOtherPrograms) {
+    test::MemoryStore store;
+    const std::vector<std::string> foreign{"2026-12-26-etcd.db.zst", "20201201-grafana.db.zst.age",
+                                           "20201201T000000.000Z-r1.db.zst", "notes.json.part"};
+    for (const std::string& name : foreign)
+        store.bytes_of[name] = "";
+    const auto newest = put_snapshot(store, clock::wall());
+    ASSERT_TRUE(tidy_after(newest, store, *revisions::parse_retention("last=1")));
+    for (const std::string& name : foreign)
+        EXPECT_TRUE(store.bytes_of.contains(name)) << name;
+}
+
+TEST(Prune, DeletesTheClustersOwnTornUpload) {
+    test::MemoryStore store;
+    const std::string torn = "20201201T000000.000Z-r1-0.db.zst.part";
+    store.bytes_of[torn] = "";
+    const auto newest = put_snapshot(store, clock::wall());
+    ASSERT_TRUE(tidy_after(newest, store, *revisions::parse_retention("last=1")));
+    EXPECT_FALSE(store.bytes_of.contains(torn));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/kube/pki.hpp"
+#include "adapters/kube/store.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -32,6 +33,20 @@ Result<void> write_authority(const Cluster& cluster, const std::filesystem::path
     return replace_file(to / "ca.key", authority->key);
 }
 
+// etcd itself knows neither the lineage nor the name of its cluster.
+Result<void> name_origin(const Cluster& cluster, revisions::Origin& origin) {
+    const kube::Names names{cluster.name(), cluster.space()};
+    const auto object = cluster.get({"configmap", kube::record_of(names).name});
+    if (!object) return tl::unexpected(object.error());
+    const auto record = kube::record_in(*object, names);
+    if (!record) return tl::unexpected(record.error());
+    origin.name = names.space + "/" + names.statefulset;
+    if (!*record || (*record)->cluster_id != origin.etcd_cluster) return {};
+    origin.lineage = (*record)->lineage;
+    origin.epoch = (*record)->epoch;
+    return {};
+}
+
 struct Held {
     std::unique_ptr<Forward> way;
     std::shared_ptr<etcd::Client> client;  // ends before the way
@@ -52,6 +67,8 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     auto member = member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
                             scratch / "authority", scratch / "client");
     if (!member) return member;
+    if (auto named = name_origin(cluster, member->origin); !named)
+        return tl::unexpected(named.error());
     const auto held = std::make_shared<Held>(Held{std::move(*way), std::move(member->client)});
     member->client = std::shared_ptr<etcd::Client>(held, held->client.get());
     return member;

@@ -64,9 +64,11 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     if (!moment) return tl::unexpected(fail(Exit::usage, moment.error()));
     Source source = arguments.source;
     source.moment = *moment;
+    const auto record = record_there(cluster);
+    if (record) source.asker = {record->lineage, record->epoch, record->cluster_id, record->home};
+    if (member != nullptr) source.asker = backup_owner(*member);
     if (auto found = check_source(source); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
-    const auto record = record_there(cluster);
     if (!record) return tl::unexpected(print_failure(record.error(), cluster.spoken()));
     auto preview = preview_restore(source, member, scratch.path());
     if (!preview) return tl::unexpected(preview.error());
@@ -219,9 +221,8 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
     add_target(verb, arguments);
     verb.add_option("--snapshot", arguments.source.name,
                     "snapshot in the store; default: the newest");
-    verb.add_option("--identity", arguments.source.private_key, identity_help);
-    add_moment(verb, arguments.moment, "--to");
     add_give_up(verb, arguments.source.give_up);
+    add_source_options(verb, arguments.source, arguments.moment, "--to");
 }
 
 }  // namespace

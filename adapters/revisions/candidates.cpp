@@ -1,0 +1,137 @@
+#include "adapters/revisions/candidates.hpp"
+
+#include <algorithm>
+
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/revisions/record.hpp"
+#include "adapters/revisions/tail.hpp"
+
+namespace quorate::revisions {
+namespace {
+
+constexpr std::size_t candidates_shown_max = 10;
+constexpr std::size_t pieces_counted_max = 2000;  // each is a request to the store
+constexpr std::size_t short_lineage = 8;
+
+std::string in_keys(std::int64_t count) {
+    return std::to_string(count) + (count == 1 ? " key" : " keys");
+}
+
+// A continuous backup usually begins with the empty cluster, so its snapshot says nothing.
+std::string keys_at_end(store::ObjectStore& store, const Manifest& snapshot,
+                        const std::vector<Piece>& pieces,
+                        const std::filesystem::path& private_key) {
+    auto count = static_cast<std::int64_t>(snapshot.content.keys);
+    Revision counted = snapshot.content.revision;
+    const auto see = [&](const etcd::Change& change) {
+        if (change.revision <= counted) return;
+        if (change.deletes) --count;
+        if (!change.deletes && version_of(change.record) == 1) ++count;
+    };
+    for (const Piece& piece : pieces) {
+        LeaseTimes ignored;
+        if (pieces.size() > pieces_counted_max ||
+            !read_piece(store, piece, private_key, see, ignored))
+            return in_keys(static_cast<std::int64_t>(snapshot.content.keys)) + " and " +
+                   std::to_string(pieces.back().last.value - snapshot.content.revision.value) +
+                   " later changes";
+        counted = piece.last;
+    }
+    return in_keys(count);
+}
+
+// Whether two of the candidates are alike in this respect.
+template <class Field>
+bool repeats(const Listed& listed, const std::vector<std::size_t>& candidates, std::size_t one,
+             const Field& field) {
+    return std::ranges::any_of(candidates, [&](std::size_t other) {
+        return other != one && field(listed.snapshots[other]) == field(listed.snapshots[one]);
+    });
+}
+
+// The shortest options that choose this candidate and no other.
+std::string options_for(const Listed& listed, const std::vector<std::size_t>& candidates,
+                        std::size_t i) {
+    const Manifest& one = listed.snapshots[i];
+    const auto prefix = [](const Manifest& of) {
+        return of.origin.lineage.value.substr(0, short_lineage);
+    };
+    if (!repeats(listed, candidates, i, prefix)) return "--cluster " + prefix(one);
+    if (!repeats(listed, candidates, i, [](const Manifest& of) { return of.origin.etcd_cluster; }))
+        return "--timeline " + timeline_text(one.origin.etcd_cluster);
+    const auto pieces = pieces_of(listed.objects, one);
+    return "--snapshot " + one.name +
+           (pieces.empty() ? "" : " --revision " + std::to_string(pieces.back().last.value));
+}
+
+}  // namespace
+
+std::string describe_candidates(store::ObjectStore& store, const Listed& listed,
+                                const std::vector<std::size_t>& candidates,
+                                const std::filesystem::path& private_key) {
+    const bool one_key = std::ranges::all_of(candidates, [&](std::size_t i) {
+        return listed.snapshots[i].signer == listed.snapshots[candidates.front()].signer;
+    });
+    std::string text;
+    for (std::size_t n = 0; n < std::min(candidates.size(), candidates_shown_max); ++n) {
+        const Manifest& one = listed.snapshots[candidates[n]];
+        const auto pieces = pieces_of(listed.objects, one);
+        // Signers matter where they are all that tells two candidates apart.
+        const bool names_signer =
+            !one_key && repeats(listed, candidates, candidates[n],
+                                [](const Manifest& of) { return of.origin.lineage; });
+        text += (n == 0 ? "" : ", ") + (one.origin.name.empty() ? "no name" : one.origin.name) +
+                " (" + keys_at_end(store, one, pieces, private_key) + ", last change " +
+                utc_text(pieces.empty() ? one.taken_at : pieces.back().complete_at) +
+                (!names_signer        ? ""
+                 : one.signer.empty() ? ", NOT SIGNED"
+                                      : ", signed by " + one.signer) +
+                ": " + options_for(listed, candidates, candidates[n]) + ")";
+    }
+    if (candidates.size() > candidates_shown_max)
+        text += ", and " + std::to_string(candidates.size() - candidates_shown_max) +
+                " more that quorate snapshot list shows";
+    return text;
+}
+
+std::string describe(const Undecided& undecided, store::ObjectStore& store, const Listed& listed,
+                     const BackupRequest& request, const std::filesystem::path& private_key) {
+    const std::string all = describe_candidates(store, listed, undecided.candidates, private_key);
+    const std::string choose = "; repeat the command with the options of the one that you want";
+    switch (undecided.why) {
+        case Undecided::Why::no_backup:
+            return "contains no snapshots";
+        case Undecided::Why::no_match:
+            if (!request.snapshot.empty())
+                return "has no snapshot named " + request.snapshot + "; see quorate snapshot list";
+            return "has no backup of " +
+                   (request.timeline.empty() ? "cluster " + request.cluster
+                                             : "timeline " + request.timeline) +
+                   ", but of " + all + choose;
+        case Undecided::Why::not_signed:
+            return (request.snapshot.empty() ? "has no backup that is signed"
+                                             : "has " + request.snapshot + ", but not signed") +
+                   " by the key given with --signed-by; check the key, and who can write to the "
+                   "store";
+        case Undecided::Why::several_clusters:
+            return "has backups of several clusters: " + all + choose;
+        case Undecided::Why::new_cluster:
+            return "has backups of this cluster and of one that it may have replaced: " + all +
+                   choose;
+        case Undecided::Why::went_back:
+            return "has two histories of one cluster, because a snapshot of an earlier state was "
+                   "taken after a later one: " +
+                   all + choose;
+        case Undecided::Why::other_signer: {
+            const std::string& key = listed.snapshots[undecided.candidates.back()].signer;
+            const Manifest& trusted = listed.snapshots[undecided.candidates.front()];
+            return "has a later state of this cluster that is signed by another key; if that key "
+                   "is yours, add --signed-by " +
+                   key + "; otherwise somebody else writes to the store: add --timeline " +
+                   timeline_text(trusted.origin.etcd_cluster) + " to ignore it";
+        }
+    }
+    return all;
+}
+
+}  // namespace quorate::revisions

@@ -1,0 +1,25 @@
+// The line that tells a person why no backup was chosen, with the clusters that there are to choose
+// from: name, keys and last change of each.
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "adapters/revisions/snapshot.hpp"
+#include "core/rules/backup_choice.hpp"
+
+namespace quorate::revisions {
+
+// `candidates`: indexes of `listed.snapshots`. Reads the changes after each snapshot to count the
+// keys, unless they are many or `private_key` does not decrypt them.
+std::string describe_candidates(store::ObjectStore& store, const Listed& listed,
+                                const std::vector<std::size_t>& candidates,
+                                const std::filesystem::path& private_key);
+
+// The cause and the next step, to follow the name of the store.
+std::string describe(const Undecided& undecided, store::ObjectStore& store, const Listed& listed,
+                     const BackupRequest& request, const std::filesystem::path& private_key);
+
+}  // namespace quorate::revisions
