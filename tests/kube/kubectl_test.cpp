@@ -2,6 +2,7 @@
 // by its other name, and all requests go through the API server.
 #include <algorithm>
 #include <filesystem>
+#include <future>
 
 #include "tests/kube/support/lifecycle.hpp"
 #include "tests/support/environment.hpp"
@@ -422,6 +423,37 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     must_quorate({"restore", "apply", store, "--token", word_after(again, "--token"), "q"});
     EXPECT_EQ(etcdctl(1, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(cluster().record().epoch, Epoch{3});
+}
+
+// Another program sets the replicas back as soon as they are 0, as the self-heal of Argo CD does.
+TEST_F(Kubectl, ARestoreThatFailedDoesNotFireWhenReplicaZeroRestarts) {
+    Cluster::Options options;
+    options.policy = "OrderedReady";
+    form(options);
+    const std::string store = directory / "store";
+    fs::create_directory(store);
+    must_quorate({"snapshot", "create", store, "q"});
+    const std::string token = word_after(must_quorate({"restore", "plan", store, "q"}), "--token");
+    auto applied = std::async(std::launch::async, [&] {
+        return quorate({"restore", "apply", store, "--token", token, "q"});
+    });
+    Json stopped;
+    cluster().await("the stop", [&] { return (stopped = statefulset())["spec"]["replicas"] == 0; });
+    cluster().scale(3);
+    const Ran ran = applied.get();
+    EXPECT_EQ(ran.status, refused);
+    EXPECT_TRUE(has(ran.err, "the cluster keeps its current data")) << ran.err;
+    cluster().await_steady(3);
+
+    // A killed command would have left its order there.
+    const std::string order = stopped["metadata"]["annotations"]["quorate/restore"];
+    cluster().must_kubectl({"annotate", "statefulset", "q", "quorate/restore=" + order});
+    const std::string uid = cluster().pod_uid(0);
+    cluster().delete_pod(0);
+    cluster().await("a new pod", [&] { return cluster().pod_uid(0) != uid; });
+    cluster().await_steady(3);
+    expect_epoch_one();
+    expect_writes_go_on();
 }
 
 TEST_F(Kubectl, PauseStopsAllReplicasAndResumeStartsAsMany) {

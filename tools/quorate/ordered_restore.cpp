@@ -1,15 +1,18 @@
 #include "tools/quorate/ordered_restore.hpp"
 
-#include <charconv>
 #include <chrono>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <thread>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/json_text.hpp"
 
 namespace quorate::cli {
@@ -37,46 +40,109 @@ std::optional<Revision> served_before(const Received& received, const std::strin
     return Revision{order.value("served", std::int64_t{0})};
 }
 
-// With today's data.
-std::string how_to_give_up() {
-    return "abort the restore: kubectl annotate statefulset NAME " +
-           std::string(restore_annotation) + "-";
+struct OrderInForce {
+    RecordRevision stopped_at;
+    Revision served;
+};
+
+// Waits until this replica is to restore, or may start with the data that it has (nullopt).
+std::optional<OrderInForce> await_verdict(const ReadRestoreOrder& read_order, Ordinal self,
+                                          const RestorePlace& place) {
+    for (std::string last_printed;;) {
+        const auto order = read_order();
+        RestoreOrderCase input{.self = self,
+                               .now = clock::wall(),
+                               .order_is_known = order.has_value(),
+                               .order = order.value_or(std::nullopt)};
+        std::string trouble = order ? "" : ": " + text_of(order.error());
+        std::optional<Revision> served;
+        if (input.order) {
+            const auto record = place.store->record();
+            if (record) input.record = *record ? (*record)->revision : RecordRevision{};
+            if (!record) trouble = ": " + text_of(record.error());
+            served = served_before(Received(place.volume), input.order->token);
+            input.has_snapshot = served.has_value();
+        }
+        const RestoreVerdict verdict = restore_verdict(input);
+        if (*verdict.because != '\0' && verdict.because != last_printed)
+            warn(verdict.because + trouble);
+        last_printed = verdict.because;
+        if (verdict.action == RestoreAction::start) return std::nullopt;
+        if (verdict.action == RestoreAction::restore) return OrderInForce{*input.record, *served};
+        std::this_thread::sleep_for(std::chrono::seconds(1));  // no agent watches the objects yet
+    }
 }
 
-Result<void> restore(const RestorePlace& place, const Received& received, Revision served) {
+// A Failure: the data may be half replaced, and the next start of the container goes on from there.
+Result<void> restore_if_ordered(const ReadRestoreOrder& read_order, Ordinal self,
+                                RestorePlace place) {
+    const auto order = await_verdict(read_order, self, place);
+    if (!order) return {};
+    place.only_at = order->stopped_at;
     RestoredVolume volume(place);
-    const auto prepared = volume.prepare({.place = received.snapshot(), .name = {}}, served);
+    const auto prepared =
+        volume.prepare({.place = Received(place.volume).snapshot(), .name = {}}, order->served);
     if (!prepared) {
-        auto [kind, what, where] = prepared.error();
-        return tl::unexpected(Failure{kind, what + "; or " + how_to_give_up(), where});
+        warn("cannot restore the snapshot, and starts without it: " + text_of(prepared.error()));
+        return {};
     }
+    // That may have taken minutes, in which the order was withdrawn or has expired.
+    if (!await_verdict(read_order, self, place)) return {};
     if (auto put = volume.put_in_place("replaced-by-restore"); !put) return put;
     warn("restored the snapshot; the other replicas will join this replica");
-    return remove_tree(received.folder);
+    return {};
+}
+
+// A restore that was interrupted just before it wrote the record has left its data on the volume,
+// with a copy of the new record. The agent would write that copy, and so finish a void restore.
+Result<void> take_back_unrecorded_restore(const RestorePlace& place) {
+    const auto record = await_record(*place.store);
+    auto identity = disk::read_identity(place.volume);
+    if (!identity) return tl::unexpected(identity.error());
+    if (record && *identity && (*identity)->epoch > record->epoch) {
+        const auto aside = disk::set_aside(place.volume, {"interrupted-restore", clock::wall()});
+        if (!aside) return tl::unexpected(aside.error());
+        (*identity)->epoch = record->epoch;
+        (*identity)->record.reset();
+        if (auto stamped = disk::stamp(place.volume, **identity); !stamped) return stamped;
+        warn("an interrupted restore is void; the data that it replaced is in " +
+             (place.volume.root / "set-aside").string());
+    }
+    return remove_tree(place.mark);
 }
 
 }  // namespace
 
 std::string to_text(const RestoreOrder& order) {
-    return order.token + " " + std::to_string(order.epoch.value);
+    Json json = {{"token", order.token},
+                 {"snapshot", order.snapshot},
+                 {"epoch", order.epoch.value},
+                 {"expires_at", utc_stamp_ms(order.expires_at)}};
+    if (order.stopped_at) json["record_revision"] = order.stopped_at->value;
+    return json_line(json);
 }
 
 std::optional<RestoreOrder> restore_order_in(const Json& statefulset) {
-    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
-                                 .value(restore_annotation, "");
-    const std::size_t space = text.find(' ');
-    RestoreOrder order{text.substr(0, space), {}};
-    if (space == std::string::npos) return std::nullopt;
-    std::from_chars(text.data() + space + 1, text.data() + text.size(), order.epoch.value);
+    const Json& annotations = field(statefulset, "/metadata/annotations");
+    const auto text = annotations.find(restore_annotation);
+    if (text == annotations.end() || !text->is_string()) return std::nullopt;
+    const Json json = json_in(text->get<std::string>());
+    const auto expires_at = parse_utc(text_field(json, "/expires_at"));
+    if (!expires_at) return std::nullopt;
+    RestoreOrder order{text_field(json, "/token"), text_field(json, "/snapshot"),
+                       Epoch{static_cast<std::uint64_t>(number_field(json, "/epoch"))},
+                       *expires_at};
+    if (const std::int64_t revision = number_field(json, "/record_revision"); revision > 0)
+        order.stopped_at = RecordRevision{static_cast<std::uint64_t>(revision)};
     return order;
 }
 
-Result<void> receive_snapshot(const disk::Volume& volume, const std::string& token,
-                              Revision served) {
+Result<void> receive_snapshot(const fs::path& from, const disk::Volume& volume,
+                              const std::string& token, Revision served) {
     const Received received(volume);
     if (auto gone = remove_tree(received.folder); !gone) return gone;
     if (auto made = make_directory(received.folder); !made) return made;
-    if (auto unpacked = revisions::unpack_snapshot("/dev/stdin", received.snapshot()); !unpacked)
+    if (auto unpacked = revisions::unpack_snapshot(from, received.snapshot()); !unpacked)
         return unpacked;
     if (const auto content = revisions::read_content(received.snapshot()); !content)
         return tl::unexpected(content.error());
@@ -91,27 +157,16 @@ Result<void> receive_snapshot(const disk::Volume& volume, const std::string& tok
                         json_line({{"token", token}, {"served", served.value}}) + "\n");
 }
 
-Result<void> carry_out_restore(const std::function<std::optional<RestoreOrder>()>& read_order,
-                               Ordinal self, const RestorePlace& place) {
+Result<void> carry_out_restore(const ReadRestoreOrder& read_order, Ordinal self,
+                               const RestorePlace& place) {
+    if (auto done = restore_if_ordered(read_order, self, place); !done) return done;
     const Received received(place.volume);
-    for (std::string last;;) {
-        const auto order = read_order();
-        if (!order) return {};
-        const auto record = place.store->record();
-        if (record && (!*record || (*record)->epoch != order->epoch)) return {};
-        std::string line = "waiting for replica 0 to restore a snapshot";
-        if (record && self == Ordinal{0}) {
-            if (const auto served = served_before(received, order->token))
-                return restore(place, received, *served);
-            line =
-                "the snapshot to restore is not on this volume. Repeat kubectl quorate restore "
-                "apply, or " +
-                how_to_give_up();
-        }
-        if (line != last) warn(line);
-        last = line;
-        std::this_thread::sleep_for(std::chrono::seconds(1));  // no agent watches the objects yet
-    }
+    if (present(received.order()) && present(place.mark))
+        if (auto taken_back = take_back_unrecorded_restore(place); !taken_back) return taken_back;
+    // A volume that cannot be written is for the agent to report.
+    if (present(received.folder))
+        if (auto removed = remove_tree(received.folder); !removed) warn(text_of(removed.error()));
+    return {};
 }
 
 }  // namespace quorate::cli

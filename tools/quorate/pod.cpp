@@ -308,11 +308,15 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
                             *agent.certificates);
         agent.etcd = etcd->path;
         agent.etcd_version = etcd->version;
-        const auto order = [&]() -> std::optional<RestoreOrder> {
-            const auto answer =
-                client->get(kube::statefulset_of(pod->names), kube::Read::quorum, seconds(2));
-            // A restart must not need the API server.
-            return answer && answer->ok() ? restore_order_in(answer->body) : std::nullopt;
+        // Waiting for the answer costs no time: etcd cannot start before the agent has written
+        // the record, which needs the API server too.
+        const auto order = [&]() -> Result<std::optional<RestoreOrder>> {
+            const kube::Resource statefulset = kube::statefulset_of(pod->names);
+            const auto answer = client->get(statefulset, kube::Read::quorum, seconds(10));
+            if (!answer) return tl::unexpected(answer.error());
+            if (answer->status == 404) return std::optional<RestoreOrder>();
+            if (!answer->ok()) return tl::unexpected(kube::failure_of(*answer, statefulset));
+            return restore_order_in(answer->body);
         };
         if (auto done = carry_out_restore(order, agent.self, place_in_pod(agent, store)); !done)
             return static_cast<int>(fail(Exit::snapshot, done.error()));

@@ -196,8 +196,8 @@ Exit receive(const ReceiveArguments& arguments) {
     if (!is_pod(layout))
         return fail(Exit::usage, "restore receive is for pods; kubectl quorate restore calls it");
     const auto places = host::places_in_pod(pod_data_dir, layout, Ordinal{0});
-    const auto done =
-        receive_snapshot({places.volume}, arguments.token, Revision{arguments.served});
+    const auto done = receive_snapshot("/dev/stdin", {places.volume}, arguments.token,
+                                       Revision{arguments.served});
     return done ? Exit::ok : unusable(done.error());
 }
 

@@ -145,7 +145,7 @@ struct RestoredVolume::Parts {
             if (!written) return tl::unexpected(written.error());
             if (!written->conflict) return {};
             const ClusterRecord prepared = std::exchange(record, next_record());
-            if (record.token != prepared.token || tries_left == 0)
+            if (record.token != prepared.token || tries_left == 0 || place.only_at)
                 return refused(
                     "the cluster record was changed in the meantime; repeat this command",
                     place.own.name);
@@ -215,6 +215,8 @@ Result<void> RestoredVolume::put_in_place(const std::string& why) {
     if (parts.record.token != token)
         return refused("the cluster was rebuilt in the meantime; repeat this command",
                        parts.place.own.name);
+    if (parts.place.only_at && parts.before != *parts.place.only_at)
+        return refused("another replica has started in the meantime", parts.place.own.name);
     if (auto marked = replace_file(parts.place.mark, ""); !marked) return marked;
     if (auto aside = disk::set_aside(parts.place.volume, {why, clock::wall()}); !aside)
         return tl::unexpected(aside.error());

@@ -65,6 +65,8 @@ struct RestorePlace {
     ReplicaAddress own;                        // as the others know it
     std::string home = {};                     // ClusterRecord::home
     Bytes quota = {};                          // of etcd's database
+    // The data is put in place only while the record has this revision; nullopt: any.
+    std::optional<RecordRevision> only_at = {};
 };
 
 // Names what can be deleted on a full volume.

@@ -8,6 +8,7 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/kubectl/causes.hpp"
 #include "tools/quorate/kubectl/picture.hpp"
+#include "tools/quorate/kubectl/restore_order.hpp"
 #include "tools/quorate/output.hpp"
 
 namespace quorate::cli {
@@ -86,6 +87,7 @@ nlohmann::json Target::picture() const {
         picture_of(cluster_->statefulset(),
                    cluster_->exec_everywhere({"quorate", "status", "--own"}), cluster_->spoken());
     add_causes(*cluster_, seen);
+    seen["restore"] = kubectl::unfinished_restore(*cluster_);
     return seen;
 }
 

@@ -7,7 +7,9 @@
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/kubectl/cluster.hpp"
 #include "tools/quorate/kubectl/pause.hpp"
+#include "tools/quorate/kubectl/restore_order.hpp"
 #include "tools/quorate/kubectl/verbs.hpp"
+#include "tools/quorate/ordered_restore.hpp"
 
 namespace quorate::cli::kubectl {
 
@@ -23,6 +25,14 @@ std::string loses_data(const Json& statefulset) {
                    "snapshot, then reinstall with "
                    "controlPlane.statefulSet.persistence.volumeClaim.enabled: true";
     return {};
+}
+
+std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
+    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
+                                 .value(replicas_before_pause, "");
+    static_assert(limits::replicas_max < 10, "one digit");
+    if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
+    return static_cast<std::uint32_t>(text[0] - '0');
 }
 
 namespace {
@@ -49,20 +59,16 @@ Exit pause(const CommonArguments& arguments) {
     return Exit::ok;
 }
 
-std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
-    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
-                                 .value(replicas_before_pause, "");
-    static_assert(limits::replicas_max < 10, "one digit");
-    if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
-    return static_cast<std::uint32_t>(text[0] - '0');
-}
-
 Exit resume(const ResumeArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
+    const auto order = unfinished_order(*cluster);
     if (cluster->replicas() > 0) {
         std::cout << cluster->name() << " is not paused: " << cluster->replicas()
                   << " replicas are desired" << std::endl;
+        if (order)
+            std::cout << "the restore of " << order->snapshot << " is unfinished; see "
+                      << cluster->command("status") << std::endl;
         return Exit::ok;
     }
     const auto replicas =
@@ -74,8 +80,12 @@ Exit resume(const ResumeArguments& arguments) {
                 " was not paused by this command; pass the previous replica count with --replicas "
                 "(see kubectl quorate members): a lower count would remove members");
     const auto scaled =
-        cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
+        cluster->scale(cluster->statefulset(), *replicas,
+                       {{replicas_before_pause, nullptr}, {restore_annotation, nullptr}});
     if (!scaled) return print_failure(scaled.error(), cluster->spoken());
+    if (order)
+        std::cout << "cancelled the unfinished restore of " << order->snapshot << "; "
+                  << cluster->name() << " keeps its current data" << std::endl;
     std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return Exit::ok;
 }

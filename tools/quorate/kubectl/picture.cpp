@@ -4,6 +4,7 @@
 #include <map>
 
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/kubectl/restore_order.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
 
@@ -169,6 +170,7 @@ std::string render_verdict(const Json& picture, const Spoken& spoken) {
         text += " is " + text_in(status, "phase") + ": " + std::to_string(ready) + " of " +
                 text_in(status, "desired") + " ready, epoch " + text_in(status, "epoch") +
                 ", record " + text_in(status, "record_revision") + "\n";
+    text += render_unfinished_restore(picture.value("restore", Json()), spoken);
     text += render_quota(members);
     text += render_unresolved(members);
     text += in_kubectls_words(render_troubles(members), spoken);

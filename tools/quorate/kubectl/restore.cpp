@@ -2,14 +2,13 @@
 // The snapshot is read here and sent to the volume of replica 0 (ordered_restore.hpp).
 
 #include <algorithm>
-#include <chrono>
 #include <fstream>
 #include <iostream>
-#include <thread>
 
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/host/settings.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/store/packing.hpp"
@@ -18,7 +17,7 @@
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubectl/forwarded_member.hpp"
 #include "tools/quorate/kubectl/pause.hpp"
-#include "tools/quorate/kubectl/picture.hpp"
+#include "tools/quorate/kubectl/restore_order.hpp"
 #include "tools/quorate/kubectl/verbs.hpp"
 #include "tools/quorate/ordered_restore.hpp"
 #include "tools/quorate/restore_preview.hpp"
@@ -26,9 +25,6 @@
 namespace quorate::cli::kubectl {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
-constexpr auto look_at_pods = std::chrono::seconds(1);  // each look starts kubectl several times
 constexpr Span upload_deadline = hours(1);
 
 struct RestoreArguments : CommonArguments {
@@ -135,37 +131,17 @@ Result<void> upload(const Cluster& cluster, const RestorePlan& plan, const Scrat
     return {};
 }
 
-bool await(Clock::time_point until, const std::function<bool()>& condition) {
-    while (!condition()) {
-        if (Clock::now() >= until) return false;
-        std::this_thread::sleep_for(look_at_pods);  // kubectl gives no events
-    }
-    return true;
-}
-
-bool has_pods(const Cluster& cluster) {
-    const auto pods = cluster.pods_now();
-    return !pods || std::any_of(pods->begin(), pods->end(),
-                                [](const Pod& pod) { return pod.object.is_object(); });
-}
-
-bool is_steady_after(const RestoreArguments& arguments, Epoch epoch) {
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return false;
-    const Json status =
-        picture_of(cluster->statefulset(), cluster->exec_everywhere({"quorate", "status", "--own"}),
-                   cluster->spoken())["status"];
-    return status["phase"] == "steady" && status.value("epoch", std::uint64_t{0}) > epoch.value;
-}
-
-// Stops all pods, and starts as many again with the order to restore.
 Exit apply(const RestoreArguments& arguments) {
     const auto wait = duration_of("--wait", arguments.wait);
     if (!wait) return Exit::usage;
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const std::uint32_t replicas = cluster->replicas();
-    if (replicas == 0)
+    if (unfinished_order(*cluster))
+        return fail(Exit::refused, cluster->name() +
+                                       " has an unfinished restore; if its command no longer runs, "
+                                       "first run: " +
+                                       cluster->command("restore abort"));
+    if (cluster->replicas() == 0)
         return fail(Exit::refused,
                     cluster->name() + " is paused; first run: " + cluster->command("resume"));
     if (const std::string why = loses_data(cluster->statefulset()); !why.empty())
@@ -187,33 +163,9 @@ Exit apply(const RestoreArguments& arguments) {
     std::cout << "sending the snapshot to replica 0; the cluster is still running" << std::endl;
     if (auto sent = upload(*cluster, plan, scratch); !sent)
         return print_failure(sent.error(), cluster->spoken());
-
-    std::cout << "stopping all replicas" << std::endl;
-    const std::string order = to_text({plan.token, prepared->epoch});
-    const auto stopped = cluster->scale(
-        cluster->statefulset(), 0,
-        {{restore_annotation, order}, {replicas_before_pause, std::to_string(replicas)}});
-    if (!stopped) return print_failure(stopped.error(), cluster->spoken());
-    const auto until = Clock::now() + std::chrono::microseconds(wait->us);
-    const std::string go_on = "; when they are gone, " + cluster->command("resume") +
-                              " starts the replicas and restores the snapshot";
-    if (!await(until, [&] { return !has_pods(*cluster); }))
-        return fail(Exit::timed_out,
-                    "some pods have not terminated after " + host::to_text(*wait) + go_on);
-    std::cout << "restoring the snapshot and starting all replicas" << std::endl;
-    const auto now = cluster->statefulset_now();
-    if (!now) return print_failure(now.error(), cluster->spoken());
-    const auto started = cluster->scale(*now, replicas, {{replicas_before_pause, nullptr}});
-    if (!started) return print_failure(started.error(), cluster->spoken());
-    if (!await(until, [&] { return is_steady_after(arguments, prepared->epoch); }))
-        return fail(Exit::timed_out, cluster->name() + " is not steady after " +
-                                         host::to_text(*wait) + "; see " +
-                                         cluster->command("status"));
-    // The order is void by now; this only tidies up.
-    (void)cluster->kubectl(
-        {"annotate", "statefulset", cluster->name(), std::string(restore_annotation) + "-"});
-    std::cout << "restored " << plan.name << std::endl;
-    return Exit::ok;
+    // In whole seconds, which the annotation keeps exactly.
+    const Instant expires_at{(clock::wall() + *wait).us / 1'000'000 * 1'000'000};
+    return restore_by_order(*cluster, {plan.token, plan.name, prepared->epoch, expires_at});
 }
 
 void add_source(const Verb& verb, RestoreArguments& arguments) {
@@ -237,8 +189,18 @@ void add_restore(const Verb& program) {
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     add_source(applied, *arguments);
     applied.add_option("--token", arguments->token, "token printed by plan").required();
-    applied.add_option("--wait", arguments->wait, "timeout for the whole operation").show_default();
+    applied
+        .add_option("--wait", arguments->wait,
+                    "time after which the restore is cancelled, from the end of the upload")
+        .show_default();
     applied.runs([arguments] { return apply(*arguments); });
+    const Verb aborted = verb.add_verb(
+        "abort", "cancels an unfinished restore; the cluster starts with its current data");
+    add_target(aborted, *arguments);
+    aborted.runs([arguments] {
+        const auto cluster = Cluster::find(*arguments);
+        return cluster ? abort_restore(*cluster) : cluster.error();
+    });
 }
 
 }  // namespace quorate::cli::kubectl
