@@ -23,6 +23,11 @@ TEST(KubectlWords, CommandsOfAgentsBecomeThoseOfKubectl) {
               "kubectl quorate recover apply db --namespace prod --token 1a");
 }
 
+TEST(KubectlWords, AClusterWithoutVolumesIsRestoredByThePlugin) {
+    EXPECT_EQ(in_kubectls_words("or restore a snapshot (quorate up --from)", db),
+              "or restore a snapshot (kubectl quorate restore plan STORE db --namespace prod)");
+}
+
 TEST(KubectlWords, WhatIsNoCommandStaysAsItIs) {
     for (const char* text : {"kubectl quorate status db", "quorate serves on",
                              "/run/quorate status", "requorate status", "quorate scale", ""})
