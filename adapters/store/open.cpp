@@ -1,5 +1,6 @@
 #include "adapters/base/url.hpp"
 #include "adapters/store/places.hpp"
+#include "adapters/store/remote.hpp"
 
 namespace quorate::store {
 
@@ -8,6 +9,7 @@ bool is_url(std::string_view place) {
 }
 
 Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
+    if (auto remote = open_remote(url)) return remote;
     if (!is_url(url) || url.starts_with("file:///")) return open_directory(url);
     const std::string shown = without_secrets(url);
     if (shown != url)
