@@ -18,6 +18,7 @@ core_rules = static_library('core_rules',
   'rules/deletion.cpp',
   'rules/backup_choice.cpp', 'rules/backup_retention.cpp',
   'rules/restore_order.cpp',
+  'rules/backup_health.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 

@@ -161,6 +161,7 @@ class Agent {
         pass_signals_on();
         await_jump();
         if (certificates_) certificates_->start();
+        if (backup_) backup_->refresh();
         start_peer_exchange();
         outbox_.former_data().look();
         loop_.run();
@@ -256,10 +257,12 @@ class Agent {
                 .etcd_trusts = outbox_.etcd_trusts(),
                 .certificate = certificates_ ? certificates_->warning() : std::string(),
                 .former_data = outbox_.former_data().found(),
-                .backup = backup_ ? std::optional(backup_->report()) : std::nullopt,
+                .backup = backup_report(),
                 .problems = problems(),
                 .checked = health_.passed_at()};
     }
+
+    BackupReport backup_report() const { return backup_ ? backup_->report() : BackupReport(); }
 
     std::vector<Problem> problems() const {
         std::vector<Problem> all = health_.problems(engine_.state());
@@ -345,7 +348,7 @@ class Agent {
                                                     std::to_string(jump.us / 1'000'000) +
                                                     " s; the agent's timeouts are not affected, "
                                                     "but certificate validity may be");
-            if (backup_) backup_->read_state();
+            if (backup_) backup_->refresh();
             health_.tick(engine_.state(), outbox_.etcd_pid());
             publish();  // indexes change without events; this shows them to people
             leave_without_last_write();
@@ -358,6 +361,7 @@ class Agent {
         auto findings = findings_of(diagnosis_of(engine_.state(), latest()));
         for (const Problem& problem : problems())
             findings.push_back(finding_of(problem, config_.self));
+        if (const auto problem = backup_report().problem) findings.push_back(*problem);
         const Prompt prompt = prompt_of(settings_, config_.places.volume.parent_path());
         for (Notice& notice : announcer_.news(findings, prompt, clock_.now())) {
             log_->line(log::Level::warning, notice.text);
@@ -416,7 +420,11 @@ class Agent {
         if (path == "/metrics") {
             metrics_.ready_is(is_ready(engine_.state(), own));
             metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
-            return {200, metrics_.text(), "text/plain; version=0.0.4"};
+            const BackupReport backup = backup_report();
+            metrics_.backup_is({.enabled = !backup.store.empty(),
+                                .has_problem = backup.problem.has_value(),
+                                .next_snapshot = backup.progress.next_snapshot});
+            return {200, metrics_.text() + backup_metrics(backup), "text/plain; version=0.0.4"};
         }
         if (path == "/status")
             return {200, status_json(engine_.state(), surroundings()), "application/json"};

@@ -1,14 +1,54 @@
-// What people see of the continuous backup.
+// What people see of the backup: one agent's part of `quorate status`, and its metrics.
 #pragma once
 
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
+
+#include "core/findings.hpp"
+#include "core/rules/backup_health.hpp"
 
 namespace quorate::host {
 
-struct BackupReport {
-    std::string store;
-    bool running = false;  // by this agent
-    std::string state;     // as its program reported it, in JSON; empty: not yet
+// What the backup program has written to its report file. Times are wall times; zero is "never".
+struct BackupProgress {
+    std::string json = {};  // the whole report, which `status` passes on; empty: there is none
+    Instant stored_until = {};
+    Instant proven_until = {};
+    Instant drilled_at = {};
+    Instant snapshot_at = {};
+    Instant next_snapshot = {};
+    std::uint64_t snapshot_bytes = 0;
+    std::uint64_t stored_bytes = 0;
+    std::string trouble = {};  // why the last attempt failed; empty: it did not
+    std::string next_step = {};
+    std::string drill_trouble = {};
 };
+
+// Text that is not a report gives one without progress.
+BackupProgress parse_backup_progress(const std::string& text);
+// The report with this trouble in place of its own.
+BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,
+                            const std::string& next_step = {});
+
+struct BackupReport {
+    bool known = false;      // the settings have been read
+    std::string store = {};  // empty: the backup is off
+    bool continuous = true;
+    bool encrypted = false;
+    std::string signing_key = {};  // the public key; empty: there is none
+    bool running = false;          // by this agent; otherwise the fields below are empty
+    BackupProgress progress = {};
+    BackupHealth health = BackupHealth::starting;
+    std::optional<Span> age = {};  // of the newest state in the store
+    std::optional<Finding> problem = {};
+};
+
+// docs/reference/status.md lists the fields.
+nlohmann::json backup_json(const BackupReport& report);
+
+// The metrics of a backup that this agent runs, in Prometheus' format; otherwise empty.
+std::string backup_metrics(const BackupReport& report);
 
 }  // namespace quorate::host

@@ -64,7 +64,7 @@ constexpr Key keys[] = {
     {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
     {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
     {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
-    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup"},
+    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
     {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
     {"backup_keep",          &Choices::backup_keep,         none, "retention rules; the backup deletes snapshots that match none of them"},
     {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: an interval (7d) or a cron schedule (0 4 * * 0); needs disk space for two copies of the database and memory for a second etcd"},

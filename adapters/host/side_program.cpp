@@ -38,6 +38,13 @@ SideProgram::SideProgram(Loop& loop, SideProgramSpec spec, Hooks hooks)
 
 SideProgram::~SideProgram() = default;
 
+void SideProgram::set_command(std::vector<std::string> arguments,
+                              std::vector<std::string> environment) {
+    spec_.arguments = std::move(arguments);
+    spec_.environment = std::move(environment);
+    failures_in_a_row_ = 0;
+}
+
 void SideProgram::etcd_is(EtcdUse use) {
     etcd_ = use;
     if (etcd_ == EtcdUse::usable && !leaving_ && !child_ && !backing_off_) start();

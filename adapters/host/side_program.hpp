@@ -46,6 +46,8 @@ class SideProgram {
     SideProgram(const SideProgram&) = delete;
     SideProgram& operator=(const SideProgram&) = delete;
 
+    // Takes effect at the next start.
+    void set_command(std::vector<std::string> arguments, std::vector<std::string> environment);
     // Starts the program if etcd is usable and it does not run.
     void etcd_is(EtcdUse use);
     // Sends SIGTERM, and SIGKILL after the grace period. Calls `then` when the process has ended,
@@ -66,7 +68,7 @@ class SideProgram {
     void start_later(const std::string& why);
 
     Loop& loop_;
-    const SideProgramSpec spec_;
+    SideProgramSpec spec_;
     const Hooks hooks_;
     Timer start_timer_;
     Timer kill_timer_;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "adapters/base/json_reader.hpp"
 #include "adapters/host/findings.hpp"
 #include "adapters/host/unresolved.hpp"
 #include "core/explain.hpp"
@@ -164,14 +163,6 @@ Json etcd_exit_json(const State& state) {
     const Facts& facts = state.facts;
     if (facts.etcd_running || !facts.last_exit || state.process.failures == 0) return nullptr;
     return explain(Observation{EtcdExited{*facts.last_exit}});
-}
-
-Json backup_json(const std::optional<BackupReport>& backup) {
-    if (!backup) return nullptr;
-    Json json = {{"store", backup->store}, {"running", backup->running}};
-    const Json state = parse_json(backup->state);
-    if (state.is_object()) json.update(state);
-    return json;
 }
 
 Json own_problems_json(const std::vector<Problem>& problems) {

@@ -29,7 +29,7 @@ struct StatusExtras {
     std::string certificate = {};                          // Certificates::warning
     std::optional<api::Explained> last_decision = {};
     FormerData former_data = {};
-    std::optional<BackupReport> backup = {};  // nullopt: no store is configured
+    BackupReport backup = {};
     std::vector<Problem> problems = {};
     Instant checked = {};      // Health::passed_at
     bool is_stuck = false;     // the agent; the state is that of its last step

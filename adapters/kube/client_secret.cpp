@@ -44,7 +44,8 @@ Resource client_secret_of(const Names& names, const std::string& name) {
 }
 
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
-                                  const pki::Authority& authority, Instant now, Span deadline) {
+                                  const pki::Authority& authority, Instant now, Span deadline,
+                                  const std::string& common_name) {
     const Resource resource = client_secret_of(names, name);
     const auto found = client.get(resource, Read::quorum, deadline);
     if (!found) return tl::unexpected(found.error());
@@ -58,7 +59,8 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     if (is_ahead_of(secret, authority)) return {};
 
     const pki::Credentials held = credentials_in(secret);
-    const auto wanted = pki::renewed(held, name, authority, now);
+    const auto wanted =
+        pki::renewed(held, common_name.empty() ? name : common_name, authority, now);
     if (!wanted) return tl::unexpected(wanted.error());
     if (*wanted == held) return {};
     secret[Json::json_pointer(authority_revision)] = std::to_string(authority.revision);

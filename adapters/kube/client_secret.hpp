@@ -13,7 +13,9 @@ namespace quorate::kube {
 Resource client_secret_of(const Names& names, const std::string& name);
 
 // Creates, repairs or renews the Secret. Refused if it exists and Quorate did not create it.
+// `common_name`: of the certificate; empty: `name`.
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
-                                  const pki::Authority& authority, Instant now, Span deadline);
+                                  const pki::Authority& authority, Instant now, Span deadline,
+                                  const std::string& common_name = {});
 
 }  // namespace quorate::kube

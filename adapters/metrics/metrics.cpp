@@ -101,6 +101,19 @@ void Metrics::certificate_ends(const std::string& name, Instant wall) {
         .Set(static_cast<double>(wall.us) / 1e6);
 }
 
+void Metrics::backup_is(const BackupSummary& backup) {
+    families_->gauge("quorate_backup_enabled", "1 while the cluster has a backup")
+        .Set(backup.enabled ? 1 : 0);
+    families_
+        ->gauge("quorate_backup_problem",
+                "1 while this agent runs the backup and it fails, is behind or failed a drill")
+        .Set(backup.has_problem ? 1 : 0);
+    families_
+        ->gauge("quorate_backup_due_timestamp_seconds",
+                "when the next snapshot is due, as Unix time in seconds; 0 if unknown here")
+        .Set(static_cast<double>(backup.next_snapshot.us) / 1e6);
+}
+
 void Metrics::ready_is(bool ready) { families_->ready.Set(ready ? 1 : 0); }
 
 void Metrics::state_is(const State& state) {

@@ -10,6 +10,12 @@
 
 namespace quorate::metrics {
 
+struct BackupSummary {
+    bool enabled = false;
+    bool has_problem = false;
+    Instant next_snapshot = {};  // wall time; zero: this agent does not know it
+};
+
 class Metrics {
   public:
     explicit Metrics(Ordinal self);
@@ -20,6 +26,7 @@ class Metrics {
     void decided(const Decision& decision);
     void state_is(const State& state);
     void ready_is(bool ready);
+    void backup_is(const BackupSummary& backup);
     // Called only if there is a control plane. Before the first call it has no metrics.
     void control_plane_is(bool running, std::uint32_t exits);
     // Called only if the agent manages certificates; "peer" is peer.crt.

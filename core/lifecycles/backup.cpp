@@ -27,9 +27,9 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<BackupState> rules[] = {
     // id  while    when                  do    then     because
-    {Q01,  off,     own_member_leads,     run,  running, "the local member is the leader; backs up the cluster"},
-    {Q02,  running, another_member_leads, stop, off,     "another member is the leader, so its agent backs up the cluster"},
-    {Q03,  running, etcd_is_unwanted,     stop, off,     "etcd is about to stop; stops the backup"}
+    {Q01,  off,     own_member_leads,     run,  running, "the local member is the leader; this agent runs the backup whenever one is enabled"},
+    {Q02,  running, another_member_leads, stop, off,     "another member is the leader; its agent runs the backup whenever one is enabled"},
+    {Q03,  running, etcd_is_unwanted,     stop, off,     "etcd is about to stop; stops the backup if one runs"}
 };
 // clang-format on
 

@@ -166,26 +166,36 @@ quorate:
 
   initContainers: []
 
-  # Scheduled or continuous backups. See docs/kubernetes/backup.md#backups
+  # Scheduled or continuous backups, which the leader's agent makes. Changing these values restarts no replica.
+  # See docs/kubernetes/backup.md#backups
   backup:
-    schedule: ""  # such as "0 */6 * * *"; if empty, no snapshots are scheduled
-    continuous: false  # take a daily snapshot, and store every later change within seconds
-    timeZone: ""  # such as Europe/Berlin; defaults to the controller manager's time zone
+    schedule: ""  # when to take a snapshot, such as "0 */6 * * *" or 6h
+    continuous: false  # also store every change within seconds; snapshots are daily unless there is a schedule
+    timeZone: ""  # of the schedule, such as Europe/Berlin; defaults to UTC
     store: ""  # s3://bucket/prefix, or file:///backup with volumeClaim
-    volumeClaim: ""  # name of a PersistentVolumeClaim to mount at /backup
-    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+    volumeClaim: ""  # name of a PersistentVolumeClaim, which the Deployment <release>-backup mounts at /backup
+    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; if empty, the pods' role is used
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL
     keep: ""  # such as last=3,daily=7,monthly=12; if empty, all snapshots are kept
-    encryptTo: []  # age or SSH public keys
+    encryptTo: []  # age or SSH public keys; [none] permits plain snapshots in a store that has encrypted ones
     drill: ""  # how often to test a restore, such as 7d; needs continuous: true
-    resources: {}
+    resources: {}  # of the pod for volumeClaim; defaults to controlPlane.statefulSet.resources
 
-  # The snapshot to start from if no volume holds data. See docs/kubernetes/backup.md#restore
+  # What to start from if no volume holds data. See docs/kubernetes/backup.md#into-a-new-cluster
   beginFrom:
     store: ""  # s3://bucket/prefix, or file:///path on a volume in addVolumes
-    snapshot: ""  # defaults to the newest
-    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; put other variables in controlPlane.statefulSet.env
+    empty: false  # start without data, although quorate.backup.store holds the backup of another cluster
+    credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; defaults to those of quorate.backup
     identity: ""  # for an encrypted snapshot: path of the private key, on a volume in addVolumes
+    # These are the options of `quorate restore plan` with the same names. By default the newest state is restored.
+    snapshot: ""
+    cluster: ""
+    timeline: ""
+    to: ""
+    revision: 0
+    beforeDelete: ""
+    signedBy: ""
+    giveUp: ""  # separated by commas
 
   podDisruptionBudget:
     enabled: true

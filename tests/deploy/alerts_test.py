@@ -16,7 +16,8 @@ import tempfile
 import textwrap
 
 SKIPPED = 77
-CASES = {"monitored": "alerts.yaml", "continuous-backup": "backup_alerts.yaml"}  # by the golden of the chart
+CASES = {"monitored": "alerts.yaml", "continuous-backup": "backup_alerts.yaml",
+         "backup": "schedule_alerts.yaml"}  # by the golden of the chart
 
 
 def rules_in(manifests):

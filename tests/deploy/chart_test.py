@@ -166,6 +166,16 @@ class Refused(unittest.TestCase):
         self.refuses([ON, every, f"{backup}.store=file:///backup"], backup + ".volumeClaim")
         self.refuses([DEPLOY, every, f"{backup}.store=s3://b"], backup, "embedded")
         self.refuses([ON, every, f"{backup}.store=s3://b", f"{backup}.drill=7d"], backup + ".drill", "continuous: true")
+        self.refuses([ON, every, f"{backup}.store=s3://b", f"{backup}.volumeClaim=c"], backup + ".volumeClaim", "file:///backup")
+
+    def test_a_password_in_the_url_of_the_backup(self):
+        for store in ("s3://key:hunter2@b/p", "s3://key:hun/ter2@b/p", "oci://user:hunter2@host/repository"):
+            made = template("--set", "quorate.backup.continuous=true", "--set", f"quorate.backup.store={store}")
+            self.assertIn("quorate.backup.credentials", made.stderr)
+            self.assertNotIn("ter2", made.stderr)
+
+    def test_a_cluster_that_is_to_begin_both_empty_and_from_a_store(self):
+        self.refuses([ON, "quorate.beginFrom.empty=true", "quorate.beginFrom.store=s3://b"], "quorate.beginFrom", "both")
 
     def test_an_admission_policy_that_the_cluster_does_not_have(self):
         made = template("--set", ON, "--set", "quorate.admissionPolicy.enabled=true", "--kube-version", "1.29.4")
@@ -270,6 +280,24 @@ class Laws(unittest.TestCase):
         before, after = (text.partition("\nkind: StatefulSet\n")[2] for text in (rendered(), rendered("quorate.clients={a}")))
         self.assertIn("checksum/config", before)
         self.assertEqual(before, after)
+
+    def test_a_backup_changes_no_replica(self):
+        def stateful_set(*values):
+            return rendered(*values).partition("\nkind: StatefulSet\n")[2].partition("\n---")[0].strip()
+        on = "quorate.backup.continuous=true"
+        for values in ([on, "quorate.backup.store=s3://b", "quorate.backup.credentials=key", "quorate.backup.env[0].name=AWS_REGION"],
+                       [on, "quorate.backup.store=file:///backup", "quorate.backup.volumeClaim=c"],
+                       ["quorate.beginFrom.store=s3://b"]):
+            self.assertEqual(stateful_set(*values), stateful_set(), values)
+
+    def test_the_pod_of_a_claim_follows_the_values_of_the_replicas_and_has_no_key_of_the_ca(self):
+        text = rendered("quorate.backup.schedule=@daily", "quorate.backup.store=file:///backup", "quorate.backup.volumeClaim=c",
+                        "controlPlane.statefulSet.security.podSecurityContext.runAsUser=1000660000",
+                        "controlPlane.statefulSet.scheduling.nodeSelector.pool=etcd")
+        pod = text.partition("\nkind: Deployment\n")[2].partition("\n---")[0]
+        for part in ("runAsUser: 1000660000", "pool: etcd"):
+            self.assertIn(part, pod)
+        self.assertNotIn("etcd-certs", pod)
 
     def test_scaling_changes_no_pod(self):
         one, five = (rendered(ON, f"controlPlane.statefulSet.highAvailability.replicas={n}") for n in (1, 5))

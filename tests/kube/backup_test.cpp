@@ -1,5 +1,6 @@
-// Snapshots that the chart's CronJob takes.
+// The backup of a release: made by the leader's agent, or by a pod of its own to a claim.
 #include <fstream>
+#include <regex>
 
 #include "tests/kube/support/lifecycle.hpp"
 
@@ -7,89 +8,133 @@ namespace quorate::kube_e2e {
 namespace {
 
 struct Backup : Lifecycle {
-    // A claim that the backup's pods mount. Returns its directory on this machine.
-    std::filesystem::path make_claim() {
+    Backup() { std::filesystem::create_symlink(quorate_binary(), dir / "kubectl-quorate"); }
+
+    // Values that mount the claim `backups` in every replica, as one would a network file system.
+    static Words with_shared_volume(Words set) {
+        const std::string add = "controlPlane.statefulSet.persistence.add";
+        set.insert(set.end(), {add + "Volumes[0].name=backup",
+                               add + "Volumes[0].persistentVolumeClaim.claimName=backups",
+                               add + "VolumeMounts[0].name=backup",
+                               add + "VolumeMounts[0].mountPath=/backup"});
+        return set;
+    }
+    void make_claim(const std::string& mode) {
         const std::filesystem::path file = dir / "claim.yaml";
         std::ofstream(file) << "apiVersion: v1\nkind: PersistentVolumeClaim\n"
-                               "metadata: {name: backups}\n"
-                               "spec:\n  accessModes: [ReadWriteMany]\n"
-                               "  resources: {requests: {storage: 1Gi}}\n";
+                               "metadata: {name: backups}\nspec:\n  accessModes: ["
+                            << mode << "]\n  resources: {requests: {storage: 1Gi}}\n";
         cluster().must_kubectl({"apply", "--filename", file});
-        std::string volume;
-        cluster().await("a volume for the claim", [&] {
-            volume = cluster().must_kubectl(
-                {"get", "pvc", "backups", "--output", "jsonpath={.spec.volumeName}"});
-            return !volume.empty();
-        });
-        return volume_directory(volume);
     }
-    void run_now(const std::string& job) {
-        cluster().must_kubectl({"create", "job", job, "--from=cronjob/q-backup"});
-        cluster().await("the end of job " + job, [&] {
-            const Json now =
-                Json::parse(cluster().must_kubectl({"get", "job", job, "--output", "json"}));
-            return now.value("/status/succeeded"_json_pointer, 0) == 1;
+    Ran plugin(Words words) {
+        words.insert(words.begin(), (dir / "kubectl-quorate").string());
+        words.insert(words.end(), {"--namespace", cluster().space()});
+        return run(words);
+    }
+    std::string etcdctl(Words words) {
+        words.insert(words.begin(), {"exec", "q-0", "--", "etcdctl"});
+        return cluster().must_kubectl(std::move(words));
+    }
+    Json backup() {
+        const Json all = Json::parse(plugin({"status", "--output", "json"}).out, nullptr, false);
+        return all.is_object() ? all["status"]["backup"] : Json::object();
+    }
+    void await_state(const std::string& state) {
+        cluster().await("a backup that is " + state,
+                        [&] { return backup().value("state", "") == state; });
+    }
+    // Every change until now is in the store.
+    void await_backup() {
+        const auto now = std::chrono::system_clock::now().time_since_epoch();
+        const std::int64_t us = std::chrono::duration_cast<std::chrono::microseconds>(now).count();
+        cluster().await("the backup to catch up",
+                        [&] { return backup().value("stored_until_us", std::int64_t{0}) > us; });
+    }
+    // Waits until `status` prints the pattern, and returns its first group.
+    std::string await_printed(const std::string& pattern) {
+        std::string printed;
+        std::smatch found;
+        cluster().await("status to print " + pattern, [&] {
+            printed = plugin({"status"}).out;
+            return std::regex_search(printed, found, std::regex(pattern));
         });
-        cluster().must_kubectl({"delete", "job", job});  // the case ends when no pod is left
+        return found[1];
     }
 
     const TempDir dir;
 };
 
-TEST_F(Backup, OnAClaimKeepsTheNewestAndCanBeRestored) {
-    form({.set = {"quorate.backup.schedule=@yearly", "quorate.backup.store=file:///backup",
-                  "quorate.backup.volumeClaim=backups", "quorate.backup.keep=last=1"}});
-    const std::filesystem::path store = make_claim();
-    run_now("first");
-    run_now("second");
-    const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
-    ASSERT_EQ(listed.status, 0) << listed.err;
-    const Json snapshots = Json::parse(listed.out);
-    ASSERT_EQ(snapshots.size(), 1U);
-    EXPECT_TRUE(snapshots[0].contains("proof")) << snapshots.dump(2);
-    EXPECT_GT(snapshots[0]["keys"], 0) << "the writer's";
-    const Ran verified = run({quorate_binary(), "snapshot", "verify", store});
-    EXPECT_EQ(verified.status, 0) << verified.err;
-    expect_writes_go_on();
+using LongBackup = Backup;
 
-    writer().stop();
-    run_now("last");
-    // All volumes are lost. The record knows it, and replica 0 begins the next epoch.
-    cluster().scale(0);
-    cluster().await_no_pods();
-    for (const int replica : {0, 1, 2})
-        cluster().must_kubectl({"delete", "pvc", "data-q-" + std::to_string(replica)});
-    cluster().upgrade(
-        {"quorate.beginFrom.store=file:///backup",
-         "controlPlane.statefulSet.persistence.addVolumes[0].name=backup",
-         "controlPlane.statefulSet.persistence.addVolumes[0]."
-         "persistentVolumeClaim.claimName=backups",
-         "controlPlane.statefulSet.persistence.addVolumeMounts[0].name=backup",
-         "controlPlane.statefulSet.persistence.addVolumeMounts[0].mountPath=/backup"});
+TEST_F(Backup, BringsKeysUsersAndRolesBackAfterEverythingButTheStoreWasDeleted) {
+    install({.set = with_shared_volume(
+                 {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup"})});
+    make_claim("ReadWriteMany");
     cluster().await_steady(3);
-    EXPECT_EQ(cluster().record().epoch, Epoch{2});
-    const auto status = cluster().client(0)->status(seconds(30));
-    EXPECT_GE(status.revision.value, snapshots[0]["revision"].get<std::int64_t>() + 1'000'000);
+    await_backup();
+    etcdctl({"put", "greeting", "hello"});
+    for (const char* user : {"root", "quorate client"}) {
+        etcdctl({"user", "add", user, "--no-password"});
+        etcdctl({"user", "grant-role", user, "root"});
+    }
+    etcdctl({"role", "add", "reader"});
+    etcdctl({"auth", "enable"});
+    etcdctl({"put", "later", "also"});
+    await_backup();
+
+    cluster().end();
+    cluster().must_kubectl({"delete", "pvc", "data-q-0", "data-q-1", "data-q-2"});
+    cluster().must_kubectl({"delete", "configmaps,secrets,leases", "--all"});
+    cluster().install();
+    cluster().upgrade({await_printed("--set (quorate.beginFrom.store=[^; ]+)")});
+    cluster().await_steady(3);
+    EXPECT_EQ(etcdctl({"get", "", "--prefix"}), "greeting\nhello\nlater\nalso\n");
+    EXPECT_EQ(etcdctl({"user", "list"}), "quorate client\nroot\n");
+    EXPECT_NE(etcdctl({"role", "list"}).find("reader"), std::string::npos);
+    EXPECT_NE(etcdctl({"auth", "status"}).find("Status: true"), std::string::npos);
+    await_backup();
 }
 
-TEST_F(Backup, FollowsEveryChange) {
-    form({.set = {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",
-                  "quorate.backup.volumeClaim=backups"}});
-    const std::filesystem::path store = make_claim();
-    const auto plan = [&](const std::string& key) {
-        return run({quorate_binary(), "snapshot", "get", store, "--before-delete", key, "--to",
-                    dir / "before.db"});
-    };
-    cluster().await("a snapshot", [&] {
-        const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
-        return listed.status == 0 && !Json::parse(listed.out).empty();
+TEST_F(Backup, OnAClaimOfItsOwnIsSeenAndReadByThePlugin) {
+    install({.replicas = 1,
+             .set = {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",
+                     "quorate.backup.volumeClaim=backups"}});
+    cluster().await_steady(1);
+    await_printed("(the backup's pod does not answer)");
+    make_claim("ReadWriteOnce");
+    await_backup();
+    etcdctl({"put", "undone", "value"});
+    etcdctl({"del", "undone"});
+    await_backup();
+    const Ran listed = plugin({"snapshot", "list", "file:///backup", "--output", "json"});
+    ASSERT_EQ(listed.status, 0) << listed.err;
+    EXPECT_EQ(Json::parse(listed.out).size(), 1U);
+    const Ran plan = plugin(
+        {"restore", "plan", "file:///backup", "--before-delete", "undone", "--output", "json"});
+    ASSERT_EQ(plan.status, 0) << plan.err;
+    EXPECT_EQ(Json::parse(plan.out)["keys"], 1) << plan.out;
+    cluster().must_kubectl({"delete", "deployment", "q-backup"});  // no pod may be left at the end
+}
+
+// The kubelet takes up to a minute and a half to update a mounted ConfigMap.
+TEST_F(LongBackup, IsTurnedOnAndOffWithoutRestartingAPod) {
+    install({.replicas = 1, .set = with_shared_volume({})});
+    make_claim("ReadWriteMany");
+    cluster().await_steady(1);
+    const std::string pod = cluster().pod_uid(0);
+    await_state("none");
+    cluster().upgrade({"quorate.backup.schedule=@daily", "quorate.backup.store=file:///backup",
+                       "quorate.backup.credentials=key"});
+    await_printed("(the backup to file:///backup fails: .*key: does not exist)");
+    cluster().await("an Event", [&] {
+        return cluster().must_kubectl({"get", "events"}).find("the backup to") != std::string::npos;
     });
-    EXPECT_TRUE(
-        std::holds_alternative<Revision>(cluster().client(0)->put("undone", "value", seconds(30))));
-    EXPECT_TRUE(
-        std::holds_alternative<Revision>(cluster().client(0)->erase("undone", seconds(30))));
-    cluster().await("the deletion in the store", [&] { return plan("undone").status == 0; });
-    cluster().must_kubectl({"delete", "deployment", "q-backup"});
+    cluster().must_kubectl({"create", "secret", "generic", "key", "--from-literal=AWS_REGION=x"});
+    await_state("current");
+    cluster().upgrade({"quorate.backup.schedule="});
+    await_state("none");
+    EXPECT_EQ(cluster().pod_uid(0), pod);
+    EXPECT_EQ(cluster().restarts(0), 0);
 }
 
 }  // namespace

@@ -4,21 +4,23 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <future>
 #include <nlohmann/json.hpp>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
+#include "adapters/host/backup_report.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/local/desired.hpp"
 #include "adapters/local/lease.hpp"
 #include "adapters/local/record.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
 
@@ -68,22 +70,41 @@ std::string host_in(const std::string& url) {
 
 Json pod_status(const local::Layout& layout) {
     std::vector<Json> answers = ask_status(layout);
+    // The backup's pod has no agent. This Service leads to any of them.
+    if (const char* agents = std::getenv("QUORATE_AGENTS"); agents != nullptr && answers.empty())
+        if (Json any = status_page(agents); !any.is_null()) answers.push_back(std::move(any));
     Known known;
     if (answers.empty()) return merge(known, answers);
     for (Json& other : ask_pages(answers.front()))
         answers.push_back(std::move(other));
     known.authority = authority_in(answers);
-    return merge(known, answers);
+    Json status = merge(known, answers);
+    if (status["backup"]["state"] == "none") status["backup"]["next_step"] = backup_step_in_pods;
+    return status;
 }
 
 // Empty: there is no backup, or a replica holds data that it would replace.
 std::string command_of_backup(const local::Layout& layout) {
-    const auto setup = read_setup(layout.setup());
-    if (!setup || !*setup || !check_volumes_are_empty(layout)) return "";
-    const host::Choices& choices = (*setup)->choices;
-    if (choices.backup_store.empty()) return "";
-    return command_to_begin_again(layout, choices.backup_store) +
-           (choices.backup_encrypt_to.empty() ? "" : " --identity PRIVATE-KEY-FILE");
+    const auto backup = host::read_backup_settings(backup_settings_file(layout));
+    if (!backup || !*backup || !(*backup)->enabled || !check_volumes_are_empty(layout)) return "";
+    return command_to_begin_again(layout, (*backup)->store) +
+           (is_encrypted(**backup) ? " --identity PRIVATE-KEY-FILE" : "");
+}
+
+// While no agent answers, the file still says whether there is a backup.
+void complete_backup(Json& backup, const local::Layout& layout) {
+    if (backup["state"] == "unknown")
+        if (const auto read = host::read_backup_settings(backup_settings_file(layout))) {
+            const host::BackupSettings settings = read->value_or(host::BackupSettings());
+            backup = host::backup_json({.known = true,
+                                        .store = settings.enabled ? settings.store : "",
+                                        .continuous = settings.continuous,
+                                        .encrypted = is_encrypted(settings)});
+            backup.erase("running");
+            backup["replica"] = nullptr;
+        }
+    if (backup["state"] == "none")
+        backup["next_step"] = "to turn it on: quorate backup enable STORE" + in_dir(layout);
 }
 
 // A printed command must work as it stands, and only this program knows the directory.
@@ -147,6 +168,7 @@ Json cluster_status(const local::Layout& layout) {
             known.agents.push_back(Ordinal{i});
     Json status = merge(known, ask_status(layout));
     complete_next_step(status["parked"], layout);
+    complete_backup(status["backup"], layout);
     for (Json& problem : status["problems"])
         name_failing_disk(problem, layout, known);
     spell_steps(status["problems"], "", in_dir(layout));

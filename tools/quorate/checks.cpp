@@ -9,6 +9,7 @@
 #include "adapters/base/files.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/ports.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/client_env.hpp"
 
 namespace quorate::cli {
@@ -95,7 +96,8 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
         // These may be there: settings, logs with our output, and what is left of an `up` that
         // failed before it started its first agent.
         if (path == layout.config() || path == layout.cluster() || path == layout.pki() ||
-            path.extension() == ".log" || is_made_for_a_replica(layout, path))
+            path == backup_settings_file(layout).parent_path() || path.extension() == ".log" ||
+            is_made_for_a_replica(layout, path))
             continue;
         return refused(
             "holds " + name +

@@ -551,13 +551,8 @@ Exit follow(const FollowArguments& arguments) {
     if (!keep) return fail(Exit::usage, keep.error());
     write_report(arguments.report, nlohmann::json::object());  // of an earlier run
     const local::Layout layout = home_at(arguments.dir);
-    if (arguments.endpoint.empty()) {
-        if (auto machine =
-                must_not_be_in_a_pod(layout, "specify the cluster's Service with --endpoint");
-            !machine)
-            return fail(Exit::usage, machine.error());
+    if (arguments.endpoint.empty() && !is_pod(layout))
         if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    }
     use_zone(*schedule);
     metrics::BackupMetrics metrics;
     MetricsPage page(metrics);

@@ -24,6 +24,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_replay(program);
     add_recover(program, Reach::locally);
     add_set_aside(program);
+    add_backup(program);
     add_snapshot(program);
     add_restore(program);
     add_migrate(program);

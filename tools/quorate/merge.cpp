@@ -242,7 +242,7 @@ Json status_of_files(const Known& known) {
             {"parked", nullptr},
             {"problems", problems_json(findings_from(known, known.desired.value_or(0), {}, false))},
             {"quorum_lost", false},
-            {"backup", nullptr},
+            {"backup", {{"state", "unknown"}}},
             {"last_decision", nullptr}};
 }
 
@@ -257,17 +257,23 @@ Json last_decision(const std::vector<Json>& answers) {
     return last;
 }
 
-// As the agent reports it that makes it; while none does, what store it is for.
+// As the agent reports it that runs it. While none does, any agent knows the settings.
 Json backup_of(const std::vector<Json>& answers) {
-    Json backup;
+    Json backup = {{"state", "unknown"}};
     for (const Json& answer : answers) {
-        // An agent of an older release does not report this.
+        // An agent of an older release reports no state.
         const Json own = answer["self"].value("backup", Json());
-        if (own.is_null() || (!backup.is_null() && own["running"] != true)) continue;
+        if (!own.contains("state")) continue;
+        const bool runs = own.value("running", false);
+        // An agent that has lost its quorum may still believe that its member leads.
+        const bool is_better =
+            backup.value("replica", Json()).is_null() || (runs && answer["self"]["ready"] == true);
+        if (!is_better || !(runs || own.contains("problem") || backup["state"] == "unknown"))
+            continue;
         backup = own;
-        backup["replica"] = own["running"] == true ? answer["self"]["ordinal"] : Json();
+        backup["replica"] = runs ? answer["self"]["ordinal"] : Json();
     }
-    if (!backup.is_null()) backup.erase("running");
+    backup.erase("running");
     return backup;
 }
 
@@ -333,6 +339,11 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     std::vector<Finding> findings = findings_from(known, number, answers, any_serves(members));
     reconsider_rebuild(parked, findings);
     add_blocked_writes(findings, members);
+    Json problems = problems_json(findings);
+    Json backup = backup_of(answers);
+    // It comes first, because the step to take first comes last, and etcd matters more.
+    if (backup.contains("problem")) problems.insert(problems.begin(), backup["problem"]);
+    backup.erase("problem");
     const bool lost = std::any_of(answers.begin(), answers.end(), [](const Json& answer) {
         return answer["view"]["quorum_lost"] == true;
     });
@@ -347,9 +358,9 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
             // An agent of an older release does not report them.
             {"other_members", view->value("other_members", Json::array())},
             {"parked", parked},
-            {"problems", problems_json(findings)},
+            {"problems", problems},
             {"quorum_lost", lost && !any_serves(members)},
-            {"backup", backup_of(answers)},
+            {"backup", backup},
             {"last_decision", last_decision(answers)}};
 }
 

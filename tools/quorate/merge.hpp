@@ -11,6 +11,10 @@
 
 namespace quorate::cli {
 
+// `backup.next_step` of a status in Kubernetes while there is no backup.
+inline constexpr const char* backup_step_in_pods =
+    "to turn it on, set quorate.backup in the Helm values";
+
 // The content of the cluster's files, which does not depend on which agents answer.
 struct Known {
     std::optional<std::uint32_t> desired = {};

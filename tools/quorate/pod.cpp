@@ -30,6 +30,7 @@
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
+#include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migrate_in_pod.hpp"
@@ -274,6 +275,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.control_plane = *control_plane;
     if (config.control_plane)
         config.control_plane->environment = environment_of(*configured, config);
+    config.backup = backup_in_pod(config_file.parent_path(), client, pod->names, name);
     config.certificates =
         host::certificates_of(config.places.pki, certificate_names(*pod), config.self);
     keep_secret(client, pod->names, config.places.pki, *config.certificates);
@@ -306,7 +308,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         // Only from here on: a client's Secret must not keep etcd from starting.
         keep_client_secrets(client, pod->names, config_file.parent_path() / "clients",
                             *agent.certificates);
-        agent.etcd = etcd->path;
+        agent.etcd = agent.backup->etcd = etcd->path;
         agent.etcd_version = etcd->version;
         // Waiting for the answer costs no time: etcd cannot start before the agent has written
         // the record, which needs the API server too.
@@ -324,7 +326,8 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
                                   ? migrate_in_pod(place_in_pod(agent, store), *deployed, *events)
                                   : check_migrated({agent.places.volume}, *deployed);
         if (!migrated) return static_cast<int>(fail(Exit::snapshot, migrated.error()));
-        if (auto begun = begin_in_pod(agent, store); !begun)
+        const auto begin = [&] { return begin_in_pod(agent, store); };
+        if (auto begun = with_begin_variables(*agent.backup, begin); !begun)
             return static_cast<int>(fail(Exit::snapshot, begun.error()));
         return static_cast<int>(Exit::ok);
     };

@@ -8,10 +8,12 @@
 #include <tuple>
 #include <vector>
 
+#include "adapters/base/json_field.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/host/findings.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/quorate/json_text.hpp"
+#include "tools/quorate/kubectl/words.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -120,6 +122,25 @@ std::string next_steps(const std::vector<Json>& alike) {
     return text;
 }
 
+std::string backup_progress(const Json& backup) {
+    if (field(backup, "/state") == "not-running")
+        return "not running; only the leader's agent runs the backup";
+    const auto time = [&](const char* before, const char* path) {
+        const Instant at{number_field(backup, path)};
+        return at == Instant{} ? "" : before + utc_text(at);
+    };
+    if (number_field(backup, "/stored_until_us") == 0)
+        return "nothing stored since the backup started";
+    const std::string age = " (" + kubectl::age_text({number_field(backup, "/age_us")}) + " ago)";
+    const std::string drill = time(", passed a restore drill at ", "/drilled_at_us");
+    if (field(backup, "/continuous") == false)
+        return time("newest snapshot from ", "/stored_until_us") + age +
+               time(", next at ", "/next_snapshot_us") + drill;
+    const std::string proven = time(", verified up to ", "/proven_until_us");
+    return time("has every change up to ", "/stored_until_us") + age +
+           (proven.empty() ? ", not compared with a member yet" : proven) + drill;
+}
+
 }  // namespace
 
 void spell_steps(Json& problems, const std::string& statefulset, const std::string& flags) {
@@ -212,27 +233,22 @@ std::string render_set_aside(const Json& members) {
 }
 
 std::string render_backup(const Json& backup) {
-    if (backup.is_null()) return {};
-    const std::string text = "backup to " + text_in(backup, "store") + ": ";
-    const Instant stored{backup.value("stored_until_us", std::int64_t{0})};
-    const auto size = backup.value("waiting_bytes", std::uint64_t{0});
-    const std::string waiting = size == 0 ? ""
-                                          : "; " + render_size(size) + " of changes since " +
-                                                utc_text(stored) + " are buffered on this machine";
-    if (backup["replica"].is_null())
-        return text + "not running; only the leader's agent runs the backup\n";
-    if (const std::string trouble = backup.value("trouble", ""); !trouble.empty())
-        return text + trouble + "; trying again" + waiting + "\n";
-    const Instant proven{backup.value("proven_until_us", std::int64_t{0})};
-    const Instant drilled{backup.value("drilled_at_us", std::int64_t{0})};
-    const std::string failed = backup.value("drill_trouble", "");
-    if (stored == Instant{})
-        return text + "starting with a new snapshot, or resuming from an earlier one\n";
-    return text + "has every change up to " + utc_text(stored) +
-           (proven == Instant{} ? ", not compared with a member yet"
-                                : ", verified up to " + utc_text(proven)) +
-           (drilled == Instant{} ? "" : ", passed a restore drill at " + utc_text(drilled)) +
-           waiting + "\n" + (failed.empty() ? "" : failed + "\n");
+    const std::string state = text_field(backup, "/state", "unknown");
+    if (state == "unknown") return "backup: unknown; no agent reports it\n";
+    const std::string step = text_field(backup, "/next_step");
+    if (state == "none") return "backup: none" + (step.empty() ? "" : "; " + step) + "\n";
+    std::string text = "backup to " + text_in(backup, "store") + ": " + backup_progress(backup);
+    text += field(backup, "/encrypted") == true ? "; encrypted" : "; not encrypted";
+    if (const std::int64_t size = number_field(backup, "/waiting_bytes"); size > 0)
+        text += "; " + render_size(static_cast<std::uint64_t>(size)) + " of changes are queued";
+    // A trouble that has lasted is among the problems.
+    if (const std::string trouble = text_field(backup, "/trouble"); !trouble.empty())
+        text += state == "failing" ? "; failing" : "; " + trouble + "; trying again";
+    if (state == "behind") text += "; behind";
+    if (const std::string warning = text_field(backup, "/warning"); !warning.empty())
+        text += "\nbackup: " + warning;
+    const std::string key = text_field(backup, "/signing_key");
+    return text + "\n" + (key.empty() ? "" : "backups are signed with the key " + key + "\n");
 }
 
 bool any_control_plane(const Json& members) {

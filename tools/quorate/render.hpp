@@ -22,6 +22,9 @@ std::string render_problems(const nlohmann::json& problems, Colour colour);
 // One line about the member that is closest to its quota; empty: none reports one.
 std::string render_quota(const nlohmann::json& members);
 
+// The line about a status's `backup`, also if there is none, and a line with its signing key.
+std::string render_backup(const nlohmann::json& backup);
+
 // A heading, a table with one line for each member, the last decision, and then the problems.
 std::string render_status(const nlohmann::json& status, Colour colour);
 

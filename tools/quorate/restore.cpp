@@ -11,6 +11,7 @@
 #include "adapters/local/file_lock.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
@@ -72,6 +73,7 @@ Exit plan(RestoreArguments arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    use_remembered_variables(layout, arguments.source.place);
     const Json status = cluster_status(layout);
     const auto member = serving_member(layout, status);
     arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
@@ -132,6 +134,7 @@ Exit apply(const RestoreArguments& arguments) {
     if (plan->token != arguments.token)
         return fail(Exit::refused,
                     "the token does not match the latest plan; run quorate restore plan");
+    use_remembered_variables(layout, plan->source.place);
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
     const Consent& more = arguments.source.give_up;

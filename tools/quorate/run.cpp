@@ -3,16 +3,17 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include <sstream>
-
 #include "adapters/host/agent.hpp"
 #include "adapters/host/file_watch.hpp"
 #include "adapters/local/sockets.hpp"
 #include "adapters/local/store.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/own_program.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/pod.hpp"
 #include "tools/quorate/setup.hpp"
@@ -41,31 +42,24 @@ std::vector<peer::Address> agents_of(const local::Layout& layout, const Setup& s
     return addresses;
 }
 
-std::optional<host::BackupSpec> backup_of(const local::Layout& layout, Ordinal self,
-                                          const host::Choices& choices,
-                                          const std::filesystem::path& etcd) {
-    if (choices.backup_store.empty()) return std::nullopt;
+host::BackupSpec backup_on_one_machine(const local::Layout& layout, Ordinal self,
+                                       const std::filesystem::path& etcd) {
     host::BackupSpec backup;
-    backup.store = choices.backup_store;
+    backup.settings = backup_settings_file(layout);
+    backup.credentials = backup_credentials_directory(layout);
+    backup.signing_key = layout.pki() / pki::signing_key_file;
     backup.report = layout.log(self) / "backup.json";
+    backup.etcd = etcd;
     host::SideProgramSpec& program = backup.program;
     program.name = "backup";
     program.program = own_program();
-    program.arguments = {"snapshot",    "follow",      choices.backup_store,
-                         "--dir",       layout.root(), "--report",
-                         backup.report, "--spool",     layout.spool()};
-    if (!choices.backup_schedule.empty())
-        program.arguments.insert(program.arguments.end(), {"--schedule", choices.backup_schedule});
-    if (!choices.backup_keep.empty())
-        program.arguments.insert(program.arguments.end(), {"--keep", choices.backup_keep});
-    if (!choices.backup_drill.empty())
-        program.arguments.insert(program.arguments.end(),
-                                 {"--drill", choices.backup_drill, "--etcd", etcd});
-    std::istringstream keys(choices.backup_encrypt_to);
-    for (std::string key; keys >> key;)
-        program.arguments.insert(program.arguments.end(), {"--encrypt-to", key});
-    program.environment = whole_environment();
+    program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
+    program.environment = environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
+    backup.how_to_change = "run `quorate backup enable STORE`";
+    backup.details = [file = as_word(program.log)](const host::BackupSettings&) {
+        return std::vector<std::string>{"tail", file};
+    };
     return backup;
 }
 
@@ -95,7 +89,7 @@ Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t o
     config.policy = choices.policy;
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
-    config.backup = backup_of(layout, config.self, choices, config.etcd);
+    config.backup = backup_on_one_machine(layout, config.self, config.etcd);
     config.certificates =
         host::certificates_of(config.places.pki, host::names_on_one_machine, config.self);
     return config;

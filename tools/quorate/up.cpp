@@ -10,7 +10,6 @@
 #include <functional>
 #include <iostream>
 #include <optional>
-#include <sstream>
 #include <thread>
 
 #include "adapters/base/files.hpp"
@@ -22,21 +21,19 @@
 #include "adapters/peer/letter.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/process/log_file.hpp"
-#include "adapters/revisions/schedule.hpp"
 #include "adapters/store/object_store.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/client_env.hpp"
-#include "tools/quorate/drill.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/live.hpp"
 #include "tools/quorate/member.hpp"
 #include "tools/quorate/migration_state.hpp"
-#include "tools/quorate/prune.hpp"
 #include "tools/quorate/restore_plan.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
@@ -70,45 +67,20 @@ struct Plan {
     Setup setup;
     Desired desired;
     Assignments assigned_before = {};
+    BackupPlan backup = {};
 };
 
-Result<void> check_public_keys(const std::string& keys) {
-    std::istringstream words(keys);
-    for (std::string key; words >> key;)
-        if (!key.starts_with("age1") && keys != "none")
-            return refused("\"" + key + "\" is not an age public key, which begins with age1",
-                           "backup_encrypt_to");
-    return {};
-}
-
-// The backup of the last start stays, with its keys and rules. A store is only checked when it is
-// new: an old one that is away must not keep the cluster down.
-Result<void> settle_backup(const std::string& wanted, const std::optional<Setup>& before,
-                           host::Choices& choices) {
-    if (wanted == "none") choices.backup_store.clear();
-    if (before && wanted != "none") {
-        const host::Choices& last = before->choices;
-        if (choices.backup_store.empty()) choices.backup_store = last.backup_store;
-        if (choices.backup_schedule.empty()) choices.backup_schedule = last.backup_schedule;
-        if (choices.backup_keep.empty()) choices.backup_keep = last.backup_keep;
-        if (choices.backup_drill.empty()) choices.backup_drill = last.backup_drill;
-        if (choices.backup_encrypt_to.empty()) choices.backup_encrypt_to = last.backup_encrypt_to;
-    }
+// The backup is kept apart from the other settings (backup_setup.hpp), so it leaves `choices`.
+Result<BackupPlan> settle_backup(const std::string& wanted, const local::Layout& layout,
+                                 const std::optional<Setup>& before, host::Choices& choices) {
+    if (!wanted.empty()) choices.backup_store = wanted;
+    BackupChange change = backup_change_of(choices);
+    change.tolerates_outage = true;
     for (std::string* setting :
          {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
           &choices.backup_drill, &choices.backup_encrypt_to})
-        if (*setting == "none") setting->clear();
-    if (wanted == "none") return {};
-    if (!choices.backup_drill.empty() && !choices.backup_encrypt_to.empty())
-        return refused(
-            "a drill cannot restore an encrypted backup; set backup_drill=none or "
-            "backup_encrypt_to=none",
-            "backup_drill");
-    if (wanted.empty()) return {};
-    if (auto store = store::open_store(wanted); !store) return tl::unexpected(store.error());
-    const bool is_path = !store::is_url(wanted);
-    choices.backup_store = is_path ? std::filesystem::absolute(wanted).string() : wanted;
-    return {};
+        setting->clear();
+    return plan_backup(layout, change, before ? backup_change_of(before->choices) : BackupChange());
 }
 
 // Applies --unset and --set to the earlier assignments. Within one command, etcd_arguments add up.
@@ -151,17 +123,6 @@ Result<host::Choices> choices_of(const Assignments& assigned, const local::Layou
     for (const auto& [key, value] : assigned)
         if (auto done = host::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
-    if (!choices.backup_schedule.empty() && choices.backup_schedule != "none")
-        if (auto schedule = revisions::parse_schedule(choices.backup_schedule); !schedule)
-            return refused(text_of(schedule.error()), "backup_schedule");
-    if (choices.backup_drill != "none")
-        if (auto drills = drills_of(choices.backup_drill); !drills)
-            return refused(drills.error().what, "backup_drill");
-    if (choices.backup_keep != "none")
-        if (auto keep = retention_of(choices.backup_keep); !keep)
-            return refused(keep.error().what, "backup_keep");
-    if (auto keys = check_public_keys(choices.backup_encrypt_to); !keys)
-        return tl::unexpected(keys.error());
     if (auto together = host::check_together(choices); !together)
         return tl::unexpected(together.error());
     if (auto extra = host::check_extra_arguments(choices.etcd_arguments); !extra)
@@ -228,11 +189,12 @@ Source source_for(const UpArguments& arguments, const local::Layout& layout) {
 
 // Where a machine was lost, a script starts the new one with the old command.
 Result<void> check_empty_beginning(const UpArguments& arguments, const Plan& plan) {
-    const std::string& store = plan.setup.choices.backup_store;
+    const std::string& store = plan.backup.settings.store;
     const auto record = local::read_record(plan.layout.record());
     const bool is_new = record && !(*record && is_founded(**record)) &&
                         check_volumes_are_empty(plan.layout).has_value();
-    if (store.empty() || !is_new || arguments.begins_empty) return {};
+    if (!plan.backup.settings.enabled || !is_new || arguments.begins_empty) return {};
+    const ScopedVariables variables = with_variables_of(plan.backup);
     return check_new_cluster_beside(store, "to restore it, add --from " + as_word(store) +
                                                "; to begin empty beside it, add --begin-empty");
 }
@@ -297,8 +259,16 @@ Result<Plan> plan(const UpArguments& arguments) {
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(*assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
     plan.setup.assigned = *assigned;
-    if (auto settled = settle_backup(arguments.backup, *before, plan.setup.choices); !settled)
-        return tl::unexpected(settled.error());
+    auto backup = settle_backup(arguments.backup, plan.layout, *before, plan.setup.choices);
+    if (!backup) return tl::unexpected(backup.error());
+    plan.backup = std::move(*backup);
+    if (const host::BackupSettings& settings = plan.backup.settings;
+        !arguments.from.private_key.empty() && settings.enabled && settings.encrypt_to.empty())
+        return refused(
+            "the data comes from an encrypted backup, and the new backup would be plain; add --set "
+            "backup_encrypt_to=PUBLIC-KEY, or --set backup_encrypt_to=none",
+            "--identity");
+    use_remembered_variables(plan.layout, arguments.from.place);
     auto desired = desired_of(arguments, plan.layout);
     if (!desired) return tl::unexpected(desired.error());
     plan.desired = *desired;
@@ -356,6 +326,7 @@ Result<void> settle(const Plan& plan) {
     keep_private(layout);
     if (auto sockets = local::ensure_socket_directory(layout); !sockets) return sockets;
     if (auto pki = ensure_certificates(layout.pki()); !pki) return pki;
+    if (auto saved = save_backup(layout, plan.backup); !saved) return saved;
     if (auto written = write_setup(layout.setup(), plan.setup); !written) return written;
     if (auto written = local::write_desired(layout.desired(), plan.desired); !written)
         return written;
@@ -392,6 +363,21 @@ void say_how_to_go_on(const Plan& plan) {
               << "\n  quorate status" << dir << "\n  . "
               << as_word(plan.layout.client_env().string()) << "; etcdctl member list"
               << "\n  quorate down" << dir << std::endl;
+}
+
+// A store holds the data of a cluster, but neither its settings nor its CA.
+void say_what_was_not_restored(const Plan& plan, const Source& source, bool has_new_ca) {
+    const std::string& from = source.place;
+    if (has_new_ca && plan.setup.tls)
+        std::cout << "the CA is new, so every client needs the new certificates in "
+                  << plan.layout.pki().string() << std::endl;
+    if (plan.backup.settings.enabled) return;
+    std::error_code error;
+    const bool is_store = store::is_url(from) || std::filesystem::is_directory(from, error);
+    std::cout << "this cluster has no backup; to turn it on: quorate backup enable "
+              << (is_store ? as_word(from) : "STORE")
+              << (source.private_key.empty() ? "" : " --encrypt-to PUBLIC-KEY")
+              << in_dir(plan.layout) << std::endl;
 }
 
 // The child continues without a terminal; the parent waits until the first agents have started.
@@ -492,6 +478,7 @@ Exit up(const UpArguments& arguments) {
         undo();
         return fail(Exit::usage, free.error());
     }
+    const bool has_new_ca = !present(layout.pki() / "ca.crt");
     if (auto settled = settle(*planned); !settled) return fail(Exit::failed, settled.error());
     if (!arguments.from.place.empty()) {
         // Until it has succeeded, no later `up` may begin with an empty cluster.
@@ -510,7 +497,9 @@ Exit up(const UpArguments& arguments) {
         if (auto put = volume.put_in_place("interrupted-restore"); !put)
             return fail(Exit::failed, put.error());
         std::cout << "starting with the data from " << *name << std::endl;
+        say_what_was_not_restored(*planned, arguments.from, has_new_ca);
     }
+    if (planned->backup.is_changed) std::cout << render(planned->backup, layout) << std::flush;
     if (replicas > 0 && replicas % 2 == 0)
         warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
              std::to_string(replicas - 1) + "; an odd number is better");

@@ -1,6 +1,7 @@
 {{- include "quorate.refuseFormer" . -}}
 {{- include "quorate.refuseUnknown" . -}}
 {{- include "quorate.refuseToForget" . -}}
+{{- include "quorate.checkBackup" . -}}
 {{- /* Kubernetes accepts such a StatefulSet, deletes a pod, and then refuses to create the new one. */ -}}
 {{- $resources := .Values.controlPlane.statefulSet.resources | default dict -}}
 {{- $request := ($resources.requests | default dict).memory -}}

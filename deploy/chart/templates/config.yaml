@@ -9,8 +9,15 @@ metadata:
 data:
   vcluster.yaml: |
     {{- include "quorate.config" . | nindent 4 }}
-  {{- with .Values.quorate.clients }}
   # The agents reread this file while they run.
+  backup.json: |
+    {{- include "quorate.backupSettings" . | nindent 4 }}
+  {{- if or .Values.quorate.beginFrom.store .Values.quorate.beginFrom.empty }}
+  begin-from.json: |
+    {{- include "quorate.beginVariables" . | nindent 4 }}
+  {{- end }}
+  {{- with .Values.quorate.clients }}
+  # The agents reread this file too.
   clients: {{ join " " . | quote }}
   {{- end }}
 {{- end }}

@@ -51,6 +51,14 @@ spec:
       from:
         {{- include "quorate.clientPeers" $ | trim | nindent 8 }}
     {{- if $embedded }}
+    {{- if include "quorate.backupPod" $ }}
+    # The backup's pod, which also asks the agents which cluster this is.
+    - ports: [{port: 2379}, {port: 2381}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.backupSelector" $ | nindent 14 }}
+    {{- end }}
     {{- with $.Values.quorate.monitoring.serviceMonitor }}
     {{- if .enabled }}
     # Prometheus.
@@ -84,6 +92,28 @@ spec:
               {{- include "quorate.etcdSelector" $ | nindent 14 }}
         {{- end }}
     - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+    {{- if $embedded }}
+    {{- $backup := include "quorate.backup" $ | fromYaml }}
+    {{- with include "quorate.storePorts" $ }}
+    # The store of the backup.
+    - ports:
+        {{- range splitList " " . }}
+        - port: {{ . }}
+        {{- end }}
+    {{- end }}
+    {{- if and (or $backup.schedule $backup.continuous) (hasPrefix "s3://" $backup.store) (not $backup.credentials) }}
+    # The credentials of the node's role, and those of EKS Pod Identity.
+    - ports: [{port: 80}]
+      to: [{ipBlock: {cidr: 169.254.169.254/32}}, {ipBlock: {cidr: 169.254.170.23/32}}]
+    {{- end }}
+    {{- if include "quorate.backupPod" $ }}
+    - ports: [{port: 2390}]
+      to:
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.backupSelector" $ | nindent 14 }}
+    {{- end }}
+    {{- end }}
     {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- end }}

@@ -7,6 +7,10 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
+  {{- with ((.Values.controlPlane.advanced).serviceAccount).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -58,6 +62,21 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  {{- $backup := include "quorate.backup" . | fromYaml }}
+  {{- if or $backup.schedule $backup.continuous }}
+  # The key that signs backups, and the credentials of their store.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-backup-key{{ with $backup.credentials }}, {{ quote . }}{{ end }}]
+    verbs: [get]
+  {{- end }}
+  {{- if include "quorate.backupPod" . }}
+  # The certificate of the backup's pod.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-client-quorate-backup]
+    verbs: [get, update]
+  {{- end }}
   {{- with .Values.quorate.clients }}
   # The certificates of quorate.clients.
   - apiGroups: [""]

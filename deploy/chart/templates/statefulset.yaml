@@ -80,6 +80,8 @@ spec:
           imagePullPolicy: {{ .Values.quorate.image.pullPolicy }}
           command: [quorate, run, --config, /etc/quorate/vcluster.yaml
             {{- if $beside.command }}, --, quorate, control-plane, request, /run/control-plane{{ end }}]
+          # kubectl quorate status shows the last line of an agent that cannot start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -110,20 +112,6 @@ spec:
             {{- if include "quorate.migrates" . }}
             - name: QUORATE_DEPLOYED_ETCD
               value: {{ include "quorate.deployedMembers" . }}
-            {{- end }}
-            {{- with .Values.quorate.beginFrom }}
-            {{- if .store }}
-            - name: QUORATE_BEGIN_FROM
-              value: {{ .store | quote }}
-            {{- with .snapshot }}
-            - name: QUORATE_BEGIN_SNAPSHOT
-              value: {{ . | quote }}
-            {{- end }}
-            {{- with .identity }}
-            - name: QUORATE_BEGIN_IDENTITY
-              value: {{ . | quote }}
-            {{- end }}
-            {{- end }}
             {{- end }}
             {{- with $set.env }}
             {{- toYaml . | nindent 12 }}
@@ -170,6 +158,8 @@ spec:
               mountPath: /run/quorate
             - name: tmp
               mountPath: /tmp
+            - name: backup-credentials
+              mountPath: /run/backup-credentials
             - name: account
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
@@ -247,6 +237,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
+        - name: backup-credentials
+          emptyDir:
+            medium: Memory
+            sizeLimit: 4Mi
         - name: account
           projected:
             sources:

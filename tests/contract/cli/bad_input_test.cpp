@@ -231,9 +231,10 @@ TEST_F(UpAgain, KeepsASettingUntilItIsUnset) {
 TEST_F(UpAgain, KeepsASettingOfTheBackupUntilItIsNone) {
     up_and_down({"--set", "backup_schedule=6h"});
     up_and_down({});
-    EXPECT_EQ(setting("backup_schedule"), "6h");
+    const auto file = dir / "backup" / "settings.json";
+    EXPECT_NE(text_of(file).find("\"6h\""), std::string::npos);
     up_and_down({"--set", "backup_schedule=none"});
-    EXPECT_EQ(setting("backup_schedule"), "");
+    EXPECT_EQ(text_of(file).find("\"6h\""), std::string::npos);
 }
 
 TEST_F(UpAgain, ReplacesTheArgumentsOfEtcdWithAllThatItIsGiven) {

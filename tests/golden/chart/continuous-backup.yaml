@@ -1,4 +1,45 @@
 ---
+# Source: quorate/templates/backup.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: q-backup
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: quorate
+      app.kubernetes.io/instance: q
+      app.kubernetes.io/component: backup
+      release: q
+      q-backup: "true"
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 2390}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+              app.kubernetes.io/instance: q
+              app.kubernetes.io/component: agent
+              release: q
+  egress:
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    - ports: [{port: 2379}, {port: 2381}]
+      to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+              app.kubernetes.io/instance: q
+              app.kubernetes.io/component: agent
+              release: q
+---
 # Source: quorate/templates/networkpolicy.yaml
 # What may connect to etcd's pods. It has no effect where the network plugin does not enforce policies. Probes need no
 # rule: Kubernetes always lets a node connect to its own pods.
@@ -43,6 +84,16 @@ spec:
               q-client: "true"
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+    # The backup's pod, which also asks the agents which cluster this is.
+    - ports: [{port: 2379}, {port: 2381}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+              app.kubernetes.io/instance: q
+              app.kubernetes.io/component: backup
+              release: q
+              q-backup: "true"
     # Prometheus.
     - ports: [{port: 2381}]
       from:
@@ -124,6 +175,20 @@ data:
     quorate:
       etcd: ""
       settings: {}
+  # The agents reread this file while they run.
+  backup.json: |
+    {
+      "continuous": true,
+      "drill": "7d",
+      "enabled": true,
+      "encrypt_to": [],
+      "environment": {},
+      "keep": "daily=7",
+      "pod": "q-backup.ns",
+      "schedule": "",
+      "secret": "",
+      "store": "file:///backup"
+    }
 ---
 # Source: quorate/templates/rbac.yaml
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
@@ -186,6 +251,16 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  # The key that signs backups, and the credentials of their store.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [q-backup-key]
+    verbs: [get]
+  # The certificate of the backup's pod.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [q-client-quorate-backup]
+    verbs: [get, update]
 ---
 # Source: quorate/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -207,6 +282,32 @@ subjects:
   - kind: ServiceAccount
     name: q
     namespace: ns
+---
+# Source: quorate/templates/backup.yaml
+# The leader's agent reads the backup's report here, and shows it in its status, Events and metrics.
+apiVersion: v1
+kind: Service
+metadata:
+  name: q-backup
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    app.kubernetes.io/component: backup
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/component: backup
+    release: q
+    q-backup: "true"
+  ports:
+    - name: report
+      port: 2390
 ---
 # Source: quorate/templates/services.yaml
 # Publishes each pod in DNS before it is ready, because members must find each other to become ready.
@@ -270,6 +371,7 @@ spec:
       targetPort: client
 ---
 # Source: quorate/templates/backup.yaml
+# The agents run the backup themselves, except to a claim: it may be one that only a single node can mount.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -284,6 +386,7 @@ metadata:
     app.kubernetes.io/component: backup
 spec:
   replicas: 1
+  progressDeadlineSeconds: 600
   strategy:
     type: Recreate
   selector:
@@ -291,16 +394,19 @@ spec:
       app.kubernetes.io/name: quorate
       app.kubernetes.io/instance: q
       app.kubernetes.io/component: backup
-      q-backup: continuous
+      release: q
+      q-backup: "true"
   template:
     metadata:
       labels:
         app.kubernetes.io/name: quorate
         app.kubernetes.io/instance: q
         app.kubernetes.io/component: backup
-        q-backup: continuous
-        q-client: "true"
+        release: q
+        q-backup: "true"
     spec:
+      # The agents' account, because policies such as OpenShift's are bound to it. Its token is not mounted.
+      serviceAccountName: q
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -312,23 +418,26 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       containers:
-        - name: backup
+        - name: quorate
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
-          command:
-            - quorate
-            - snapshot
-            - follow
-            - "file:///backup"
-            - --endpoint=https://q:2379
-            - --keys=/authority
-            - --keep=daily=7
-            - "--drill=7d"
-            - --metrics=0.0.0.0:2390
-            - --spool=/backup/spool
+          command: [quorate, backup, run, --config, /etc/quorate]
+          env:
+            - name: QUORATE_AGENTS
+              value: q-headless.ns
           ports:
-            - name: metrics
+            - name: report
               containerPort: 2390
+          livenessProbe:
+            httpGet: {path: /report, port: report}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: 100m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -336,25 +445,39 @@ spec:
               - ALL
             readOnlyRootFilesystem: true
           volumeMounts:
-            - name: authority
-              mountPath: /authority
-              readOnly: true
-            - name: tmp
-              mountPath: /tmp
             - name: backup
               mountPath: /backup
+            - name: keys
+              mountPath: /data/pki/etcd
+              readOnly: true
+            - name: config
+              mountPath: /etc/quorate
+              readOnly: true
+            - name: run
+              mountPath: /run/quorate
+            - name: tmp
+              mountPath: /tmp
       volumes:
-        # Signs a client's certificate for this run.
-        - name: authority
-          secret:
-            secretName: q-etcd-certs
-            defaultMode: 0440
-        # Has room for the whole database.
-        - name: tmp
-          emptyDir: {}
         - name: backup
           persistentVolumeClaim:
             claimName: backups
+        # The agents create both Secrets. Neither holds the CA's key.
+        - name: keys
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: q-client-quorate-backup
+                  items: [{key: ca.crt, path: ca.crt}, {key: tls.crt, path: client.crt}, {key: tls.key, path: client.key}]
+              - secret:
+                  name: q-backup-key
+        - name: config
+          configMap:
+            name: q-config
+        - name: run
+          emptyDir: {}
+        - name: tmp
+          emptyDir: {}
 ---
 # Source: quorate/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -443,6 +566,8 @@ spec:
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
           command: [quorate, run, --config, /etc/quorate/vcluster.yaml]
+          # kubectl quorate status shows the last line of an agent that cannot start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -520,6 +645,8 @@ spec:
               mountPath: /run/quorate
             - name: tmp
               mountPath: /tmp
+            - name: backup-credentials
+              mountPath: /run/backup-credentials
             - name: account
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
@@ -531,6 +658,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
+        - name: backup-credentials
+          emptyDir:
+            medium: Memory
+            sizeLimit: 4Mi
         - name: account
           projected:
             sources:
@@ -542,28 +674,6 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}]
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
----
-# Source: quorate/templates/monitoring/podmonitor.yaml
-apiVersion: monitoring.coreos.com/v1
-kind: PodMonitor
-metadata:
-  name: q-backup
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-spec:
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: quorate
-      app.kubernetes.io/instance: q
-      q-backup: continuous
-  podMetricsEndpoints:
-    - port: metrics
-      interval: 30s
 ---
 # Source: quorate/templates/monitoring/rules.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -701,20 +811,30 @@ spec:
             description: |-
               Quorate: keeps etcd running, but may not detect a volume that was rolled back
               next step: check that the pods can reach each other on port 2382, and read the agent's log: kubectl logs q-{{ $labels.replica }} --namespace ns
+        - alert: QuorateBackupFailing
+          expr: max(quorate_backup_problem{namespace="ns", job="q-headless"}) == 1
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "cluster ns/q, for at least 5m: the backup does not work"
+            description: |-
+              Quorate: keeps trying; etcd is not affected
+              next step: see the cause and what to do about it: kubectl quorate status q --namespace ns
         - alert: QuorateBackupBehind
           expr: |-
-            time() - max(quorate_backup_stored_timestamp_seconds{namespace="ns", job="ns/q-backup"}) > 300
-              or absent(quorate_backup_stored_timestamp_seconds{namespace="ns", job="ns/q-backup"})
+            time() - max(quorate_backup_stored_timestamp_seconds{namespace="ns", job="q-headless"}) > 300
+              or absent(quorate_backup_stored_timestamp_seconds{namespace="ns", job="q-headless"})
           for: 5m
           labels:
             severity: critical
           annotations:
             summary: "cluster ns/q, for at least 5m: the continuous backup is more than 5 minutes behind or not running, so recent writes exist only on the volumes"
             description: |-
-              Quorate: catches up once the backup pod can reach etcd and the backup store
-              next step: look for the cause in the backup's log: kubectl logs deployment/q-backup --namespace ns
+              Quorate: catches up once it can reach etcd and the backup store
+              next step: see what holds it up: kubectl quorate status q --namespace ns
         - alert: QuorateBackupUnproven
-          expr: time() - max(quorate_backup_proven_timestamp_seconds{namespace="ns", job="ns/q-backup"}) > 3600
+          expr: time() - max(quorate_backup_proven_timestamp_seconds{namespace="ns", job="q-headless"}) > 3600
           for: 5m
           labels:
             severity: warning
@@ -722,25 +842,25 @@ spec:
             summary: "cluster ns/q, for at least 5m: the continuous backup was last verified more than an hour ago"
             description: |-
               Quorate: keeps trying to verify the backup against a member
-              next step: look for the cause in the backup's log: kubectl logs deployment/q-backup --namespace ns
+              next step: see what holds it up: kubectl quorate status q --namespace ns
         - alert: QuorateBackupDrillFailed
-          expr: max(quorate_backup_drill_failed{namespace="ns", job="ns/q-backup"}) == 1
+          expr: max(quorate_backup_drill_failed{namespace="ns", job="q-headless"}) == 1
           labels:
             severity: warning
           annotations:
             summary: "cluster ns/q, as of the last check: the test restore failed, so the backup may be unusable"
             description: |-
               Quorate: continues the backup and repeats the test within a day
-              next step: look for the cause in the backup's log: kubectl logs deployment/q-backup --namespace ns
+              next step: see the cause: kubectl quorate status q --namespace ns
         - alert: QuorateBackupShrank
-          expr: max(quorate_backup_snapshot_bytes{namespace="ns", job="ns/q-backup"}) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{namespace="ns", job="ns/q-backup"}[3d]))
+          expr: max(quorate_backup_snapshot_bytes{namespace="ns", job="q-headless"} > 0) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{namespace="ns", job="q-headless"}[3d]))
           labels:
             severity: warning
           annotations:
             summary: "cluster ns/q, in the last 3d: snapshots shrank by more than half"
             description: |-
-              Quorate: continues to prune older snapshots according to quorate.backup.keep
-              next step: if keys were deleted by mistake, restore an older snapshot before it is pruned; the backup's log names the recent snapshots: kubectl logs deployment/q-backup --namespace ns
+              Quorate: goes on with the backup
+              next step: if keys were deleted by mistake, restore an older snapshot; this names the store: kubectl quorate status q --namespace ns
 ---
 # Source: quorate/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -128,6 +128,11 @@ data:
       etcd: ""
       settings: {}
   # The agents reread this file while they run.
+  backup.json: |
+    {
+      "enabled": false
+    }
+  # The agents reread this file too.
   clients: "vcluster"
 ---
 # Source: quorate/templates/monitoring/dashboard.yaml
@@ -779,6 +784,8 @@ spec:
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
           command: [quorate, run, --config, /etc/quorate/vcluster.yaml, --, quorate, control-plane, request, /run/control-plane]
+          # kubectl quorate status shows the last line of an agent that cannot start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -856,6 +863,8 @@ spec:
               mountPath: /run/quorate
             - name: tmp
               mountPath: /tmp
+            - name: backup-credentials
+              mountPath: /run/backup-credentials
             - name: account
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
@@ -937,6 +946,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
+        - name: backup-credentials
+          emptyDir:
+            medium: Memory
+            sizeLimit: 4Mi
         - name: account
           projected:
             sources:

@@ -114,6 +114,11 @@ data:
     quorate:
       etcd: ""
       settings: {}
+  # The agents reread this file while they run.
+  backup.json: |
+    {
+      "enabled": false
+    }
 ---
 # Source: quorate/templates/rbac.yaml
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
@@ -346,6 +351,8 @@ spec:
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
           command: [quorate, run, --config, /etc/quorate/vcluster.yaml]
+          # kubectl quorate status shows the last line of an agent that cannot start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -423,6 +430,8 @@ spec:
               mountPath: /run/quorate
             - name: tmp
               mountPath: /tmp
+            - name: backup-credentials
+              mountPath: /run/backup-credentials
             - name: account
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
@@ -434,6 +443,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
+        - name: backup-credentials
+          emptyDir:
+            medium: Memory
+            sizeLimit: 4Mi
         - name: account
           projected:
             sources:

@@ -114,6 +114,20 @@ data:
     quorate:
       etcd: ""
       settings: {}
+  # The agents reread this file while they run.
+  backup.json: |
+    {
+      "continuous": false,
+      "drill": "",
+      "enabled": true,
+      "encrypt_to": [],
+      "environment": {},
+      "keep": "last=14,within=30d",
+      "pod": "",
+      "schedule": "CRON_TZ=Europe/Berlin 0 */12 * * *",
+      "secret": "s3-key",
+      "store": "s3://backups/prod"
+    }
 ---
 # Source: quorate/templates/rbac.yaml
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
@@ -176,6 +190,11 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  # The key that signs backups, and the credentials of their store.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [q-backup-key, "s3-key"]
+    verbs: [get]
 ---
 # Source: quorate/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -346,6 +365,8 @@ spec:
           image: "localhost/quorate:0.1.0"
           imagePullPolicy: IfNotPresent
           command: [quorate, run, --config, /etc/quorate/vcluster.yaml]
+          # kubectl quorate status shows the last line of an agent that cannot start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
@@ -423,6 +444,8 @@ spec:
               mountPath: /run/quorate
             - name: tmp
               mountPath: /tmp
+            - name: backup-credentials
+              mountPath: /run/backup-credentials
             - name: account
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
@@ -434,6 +457,11 @@ spec:
           emptyDir: {}
         - name: tmp
           emptyDir: {}
+        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
+        - name: backup-credentials
+          emptyDir:
+            medium: Memory
+            sizeLimit: 4Mi
         - name: account
           projected:
             sources:
@@ -445,83 +473,3 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}]
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
----
-# Source: quorate/templates/backup.yaml
-# After missed runs, one catch-up run starts; runs never overlap.
-apiVersion: batch/v1
-kind: CronJob
-metadata:
-  name: q-backup
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-    app.kubernetes.io/component: backup
-spec:
-  schedule: "0 */12 * * *"
-  timeZone: Europe/Berlin
-  concurrencyPolicy: Forbid
-  startingDeadlineSeconds: 86400
-  successfulJobsHistoryLimit: 1
-  failedJobsHistoryLimit: 3
-  jobTemplate:
-    spec:
-      backoffLimit: 4
-      template:
-        metadata:
-          labels:
-            app.kubernetes.io/name: quorate
-            app.kubernetes.io/instance: q
-            app.kubernetes.io/component: backup
-            q-client: "true"
-        spec:
-          restartPolicy: Never
-          automountServiceAccountToken: false
-          enableServiceLinks: false
-          securityContext:
-            fsGroup: 65532
-            fsGroupChangePolicy: OnRootMismatch
-            runAsGroup: 65532
-            runAsNonRoot: true
-            runAsUser: 65532
-            seccompProfile:
-              type: RuntimeDefault
-          containers:
-            - name: backup
-              image: "localhost/quorate:0.1.0"
-              imagePullPolicy: IfNotPresent
-              command:
-                - quorate
-                - snapshot
-                - create
-                - "s3://backups/prod"
-                - --endpoint=https://q:2379
-                - --keys=/authority
-                - --keep=last=14,within=30d
-              envFrom:
-                - secretRef:
-                    name: s3-key
-              securityContext:
-                allowPrivilegeEscalation: false
-                capabilities:
-                  drop:
-                  - ALL
-                readOnlyRootFilesystem: true
-              volumeMounts:
-                - name: authority
-                  mountPath: /authority
-                  readOnly: true
-                - name: tmp
-                  mountPath: /tmp
-          volumes:
-            # Signs a client's certificate for this run.
-            - name: authority
-              secret:
-                secretName: q-etcd-certs
-                defaultMode: 0440
-            # Has room for the whole database.
-            - name: tmp
-              emptyDir: {}

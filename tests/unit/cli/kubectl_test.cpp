@@ -226,6 +226,7 @@ TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
               "db-2  no     voter   voting   a2         3.6.16  -          -\n");
     EXPECT_EQ(render_verdict(picture, db),
               "db is degraded: 2 of 3 ready, epoch 1, record 9\n"
+              "backup: unknown; no agent reports it\n"
               "db-2 does not answer: the pod does not exist\n");
 }
 

@@ -33,6 +33,16 @@ bool mentions(const std::string& message, const std::string& part) {
     return message.find(part) != std::string::npos;
 }
 
+// The error with which quorate has ended; empty: there is none. `log`: the end of its output, which
+// the kubelet keeps as the container's termination message.
+std::string last_error_in(std::string log) {
+    constexpr std::string_view start = "quorate: ";
+    while (log.ends_with('\n'))
+        log.pop_back();
+    const std::string line = log.substr(log.rfind('\n') + 1);
+    return line.starts_with(start) ? line.substr(start.size()) : "";
+}
+
 std::string resources_value_of(const std::string& container_name) {
     return container_name == "control-plane" ? "quorate.controlPlane.resources"
                                              : "controlPlane.statefulSet.resources";
@@ -238,13 +248,21 @@ class Inquiry {
     }
 
     std::optional<Cause> crashing(const Pod& pod, const Json& state) const {
-        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff") return std::nullopt;
+        const bool is_down = field(state, "/state/terminated").is_object();
+        const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
+        const std::string error = last_error_in(text_field(last, "/message"));
+        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff" &&
+            (!is_down || error.empty()))
+            return std::nullopt;
         const std::string name = text_field(state, "/name");
         return Cause{"the container " + name + " keeps exiting with code " +
-                         std::to_string(number_field(state, "/lastState/terminated/exitCode")),
+                         std::to_string(number_field(last, "/exitCode")) +
+                         (error.empty() ? "" : ": " + error),
                      text_field(condition_named(pod.object, "Ready"), "/lastTransitionTime"),
-                     "read the end of its log",
-                     by_kubectl({"logs", pod.name, "--container", name, "--previous"})};
+                     error.empty() ? "read the end of its log" : "do what that message says",
+                     error.empty()
+                         ? by_kubectl({"logs", pod.name, "--container", name, "--previous"})
+                         : Words()};
     }
 
     std::optional<Cause> not_mounted(const Pod& pod) {

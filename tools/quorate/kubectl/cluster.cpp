@@ -275,15 +275,20 @@ Failure Cluster::become(const Pod& pod, const Words& command) const {
     return {FailureKind::refused, std::generic_category().message(errno), words.front()};
 }
 
+Words Cluster::exec_command(const Pod& pod, const Words& command) const {
+    Words words = exec_words(pod, command, true);
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    return words;
+}
+
 Result<std::string> Cluster::send(const Pod& pod, const Words& command,
                                   const std::filesystem::path& file, Span deadline) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
         return unavailable(trouble, pod.name);
     const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (in.get() < 0) return failed("open", errno, file);
-    Words words = exec_words(pod, command, true);
-    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
-    return said(kubectl::run({.command = words, .in = in.get()}, deadline), pod.name);
+    return said(kubectl::run({.command = exec_command(pod, command), .in = in.get()}, deadline),
+                pod.name);
 }
 
 Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t port) const {

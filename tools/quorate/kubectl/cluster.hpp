@@ -77,6 +77,8 @@ class Cluster {
     // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
     // when that is not possible.
     Failure become(const Pod& pod, const Words& command) const;
+    // The whole command line of an exec that passes on its standard input.
+    Words exec_command(const Pod& pod, const Words& command) const;
     // As exec; the program reads the file as its standard input, and has this much time.
     Result<std::string> send(const Pod& pod, const Words& command,
                              const std::filesystem::path& file, Span deadline) const;

@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/pki/signing_key.hpp"
+#include "tools/quorate/json_text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -31,6 +35,15 @@ Result<void> write_authority(const Cluster& cluster, const std::filesystem::path
     if (auto written = replace_file(to / "ca.crt", authority->certificates); !written)
         return written;
     return replace_file(to / "ca.key", authority->key);
+}
+
+// The agents create it with the first backup; without it, a snapshot is not signed.
+Result<void> write_signing_key(const Cluster& cluster, const std::filesystem::path& to) {
+    const auto text = cluster.kubectl({"get", "secret", cluster.name() + "-backup-key",
+                                       "--ignore-not-found", "--output", "json"});
+    if (!text || text->empty()) return {};  // a user may have no right to it
+    const auto key = from_base64(text_field(json_in(*text), "/data/backup-signing.key"));
+    return key && !key->empty() ? replace_file(to / pki::signing_key_file, *key) : Result<void>();
 }
 
 // etcd itself knows neither the lineage nor the name of its cluster.
@@ -61,6 +74,8 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     const auto pod = std::find_if(pods.rbegin(), pods.rend(), is_ready);
     if (pod == pods.rend()) return refused("no pod is ready; see quorate status", cluster.name());
     if (auto written = write_authority(cluster, scratch / "authority"); !written)
+        return tl::unexpected(written.error());
+    if (auto written = write_signing_key(cluster, scratch / "authority"); !written)
         return tl::unexpected(written.error());
     auto way = cluster.forward(*pod, client_port);
     if (!way) return tl::unexpected(way.error());

@@ -117,6 +117,7 @@ Json picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
     Json status = merge(known, answers);
     // Without answers, the StatefulSet says only whether the cluster is paused.
     if (answers.empty() && *known.desired > 0) status["phase"] = "unknown";
+    if (status["backup"]["state"] == "none") status["backup"]["next_step"] = backup_step_in_pods;
     if (!status["parked"].is_null())
         status["parked"]["next_step"] =
             in_kubectls_words(status["parked"]["next_step"].get<std::string>(), spoken);
@@ -172,6 +173,7 @@ std::string render_verdict(const Json& picture, const Spoken& spoken) {
                 ", record " + text_in(status, "record_revision") + "\n";
     text += render_unfinished_restore(picture.value("restore", Json()), spoken);
     text += render_quota(members);
+    text += render_backup(status["backup"]);
     text += render_unresolved(members);
     text += in_kubectls_words(render_troubles(members), spoken);
     for (const Json& pod : picture["pods"])

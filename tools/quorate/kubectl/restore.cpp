@@ -15,6 +15,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
+#include "tools/quorate/kubectl/backup_store.hpp"
 #include "tools/quorate/kubectl/forwarded_member.hpp"
 #include "tools/quorate/kubectl/pause.hpp"
 #include "tools/quorate/kubectl/restore_order.hpp"
@@ -63,6 +64,8 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     const auto record = record_there(cluster);
     if (record) source.asker = {record->lineage, record->epoch, record->cluster_id, record->home};
     if (member != nullptr) source.asker = backup_owner(*member);
+    if (auto reached = reach_store(cluster, source.place); !reached)
+        return tl::unexpected(print_failure(reached.error(), cluster.spoken()));
     if (auto found = check_source(source); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
     if (!record) return tl::unexpected(print_failure(record.error(), cluster.spoken()));

@@ -1,5 +1,5 @@
-// kubectl quorate snapshot: the same verbs as on a machine; create reads from a pod. A store
-// container:///path is a directory of replica 0's pod, as in vCluster, so the verb runs there.
+// kubectl quorate snapshot: the same verbs as on a machine; create reads from a pod. For a store
+// that lies in a pod (backup_store.hpp), the verb runs there.
 #include <fcntl.h>
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/revisions/archive.hpp"
-#include "adapters/store/object_store.hpp"
 #include "tools/quorate/create_snapshot.hpp"
+#include "tools/quorate/kubectl/backup_store.hpp"
 #include "tools/quorate/kubectl/forwarded_member.hpp"
 #include "tools/quorate/kubectl/verbs.hpp"
 #include "tools/quorate/verbs.hpp"
@@ -40,31 +40,37 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
     return Exit::ok;
 }
 
-Exit run_in_pod(const CommonArguments& arguments, Words words) {
+// nullopt: the verb is to run on this machine. `words`: the verb, the store, and what follows.
+std::optional<Exit> run_in_pod(const CommonArguments& arguments, Words words) {
+    const std::string place = words.at(1);
+    if (!may_be_in_a_pod(place)) return std::nullopt;
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto& pods = cluster->pods();
-    const auto first = std::find_if(pods.begin(), pods.end(),
-                                    [](const Pod& pod) { return pod.ordinal == Ordinal{0}; });
-    if (first == pods.end())
-        return fail(Exit::unreachable, cluster->name() + ": has no replica 0; start it first");
+    const auto pod = pod_with_store(*cluster, place);
+    if (!pod) return print_failure(pod.error(), cluster->spoken());
+    if (!*pod) return std::nullopt;
+    // A private key stays on this machine, so the data comes here instead.
+    if (const auto key = std::ranges::find(words, "--identity");
+        key != words.end() && present(*std::next(key))) {
+        const auto reached = reach_store(*cluster, place);
+        if (reached) return std::nullopt;
+        return print_failure(reached.error(), cluster->spoken());
+    }
     const bool gets = words.front() == "get";
     const std::string to = gets ? std::exchange(words.back(), "-") : "";
     words.insert(words.begin(), {"quorate", "snapshot"});
-    if (gets) return download(*cluster, *first, words, to);
-    return print_failure(cluster->become(*first, words), cluster->spoken());
+    if (gets) return download(*cluster, **pod, words, to);
+    return print_failure(cluster->become(**pod, words), cluster->spoken());
 }
-
-bool is_in_pod(const std::string& store) { return store.starts_with(store::in_pod); }
 
 Exit create(const CreateArguments& arguments) {
     const NewSnapshotArguments& snapshot = arguments.snapshot;
-    if (is_in_pod(snapshot.store)) {
+    if (may_be_in_a_pod(snapshot.store)) {
         Words words{"create", snapshot.store, "--output", snapshot.output};
         if (!snapshot.keep.empty()) words.insert(words.end(), {"--keep", snapshot.keep});
         for (const std::string& key : snapshot.public_keys)
             words.insert(words.end(), {"--encrypt-to", key});
-        return run_in_pod(arguments, words);
+        if (const auto there = run_in_pod(arguments, words)) return *there;
     }
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
@@ -85,12 +91,9 @@ void add_snapshot(const Verb& program) {
     add_new_snapshot(created, arguments->snapshot);
     created.runs([arguments] { return create(*arguments); });
     auto target = std::make_shared<CommonArguments>();
-    add_snapshots_of_store(verb, {[target](const Verb& one) { add_target_by_flag(one, *target); },
-                                  [target](const Words& words) {
-                                      return is_in_pod(words.at(1))
-                                                 ? std::optional(run_in_pod(*target, words))
-                                                 : std::nullopt;
-                                  }});
+    add_snapshots_of_store(verb,
+                           {[target](const Verb& one) { add_target_by_flag(one, *target); },
+                            [target](const Words& words) { return run_in_pod(*target, words); }});
 }
 
 }  // namespace quorate::cli::kubectl

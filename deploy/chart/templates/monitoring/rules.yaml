@@ -6,7 +6,7 @@
 {{- $replica := printf "replica {{ $labels.replica }} of %s" $cluster }}
 {{- $target := printf "%s --namespace %s" $name .Release.Namespace }}
 {{- $pod := printf "%s-{{ $labels.replica }} --namespace %s" $name .Release.Namespace }}
-{{- $backupLog := printf "kubectl logs deployment/%s-backup --namespace %s" $name .Release.Namespace }}
+{{- $backup := include "quorate.backup" . | fromYaml }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -141,22 +141,32 @@ spec:
             description: |-
               Quorate: keeps etcd running, but may not detect a volume that was rolled back
               next step: check that the pods can reach each other on port 2382, and read the agent's log: kubectl logs {{ $pod }}
-        {{- if .Values.quorate.backup.continuous }}
-        {{- $backup := printf "namespace=%q, job=\"%s/%s-backup\"" .Release.Namespace .Release.Namespace $name }}
+        {{- if or $backup.schedule $backup.continuous }}
+        - alert: QuorateBackupFailing
+          expr: max(quorate_backup_problem{ {{- $of -}} }) == 1
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $cluster }}, for at least 5m: the backup does not work"
+            description: |-
+              Quorate: keeps trying; etcd is not affected
+              next step: see the cause and what to do about it: kubectl quorate status {{ $target }}
+        {{- if $backup.continuous }}
         - alert: QuorateBackupBehind
           expr: |-
-            time() - max(quorate_backup_stored_timestamp_seconds{ {{- $backup -}} }) > 300
-              or absent(quorate_backup_stored_timestamp_seconds{ {{- $backup -}} })
+            time() - max(quorate_backup_stored_timestamp_seconds{ {{- $of -}} }) > 300
+              or absent(quorate_backup_stored_timestamp_seconds{ {{- $of -}} })
           for: 5m
           labels:
             severity: critical
           annotations:
             summary: "{{ $cluster }}, for at least 5m: the continuous backup is more than 5 minutes behind or not running, so recent writes exist only on the volumes"
             description: |-
-              Quorate: catches up once the backup pod can reach etcd and the backup store
-              next step: look for the cause in the backup's log: {{ $backupLog }}
+              Quorate: catches up once it can reach etcd and the backup store
+              next step: see what holds it up: kubectl quorate status {{ $target }}
         - alert: QuorateBackupUnproven
-          expr: time() - max(quorate_backup_proven_timestamp_seconds{ {{- $backup -}} }) > 3600
+          expr: time() - max(quorate_backup_proven_timestamp_seconds{ {{- $of -}} }) > 3600
           for: 5m
           labels:
             severity: warning
@@ -164,24 +174,38 @@ spec:
             summary: "{{ $cluster }}, for at least 5m: the continuous backup was last verified more than an hour ago"
             description: |-
               Quorate: keeps trying to verify the backup against a member
-              next step: look for the cause in the backup's log: {{ $backupLog }}
+              next step: see what holds it up: kubectl quorate status {{ $target }}
         - alert: QuorateBackupDrillFailed
-          expr: max(quorate_backup_drill_failed{ {{- $backup -}} }) == 1
+          expr: max(quorate_backup_drill_failed{ {{- $of -}} }) == 1
           labels:
             severity: warning
           annotations:
             summary: "{{ $cluster }}, as of the last check: the test restore failed, so the backup may be unusable"
             description: |-
               Quorate: continues the backup and repeats the test within a day
-              next step: look for the cause in the backup's log: {{ $backupLog }}
+              next step: see the cause: kubectl quorate status {{ $target }}
+        {{- else }}
+        - alert: QuorateSnapshotOverdue
+          expr: |-
+            time() > max(quorate_backup_due_timestamp_seconds{ {{- $of -}} })
+              or absent(quorate_backup_due_timestamp_seconds{ {{- $of -}} })
+          for: 30m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $cluster }}, for at least 30m: a scheduled snapshot is overdue, or no agent runs the backup"
+            description: |-
+              Quorate: takes the snapshot once it can reach etcd and the backup store
+              next step: see what holds it up: kubectl quorate status {{ $target }}
+        {{- end }}
         - alert: QuorateBackupShrank
-          expr: max(quorate_backup_snapshot_bytes{ {{- $backup -}} }) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{ {{- $backup -}} }[3d]))
+          expr: max(quorate_backup_snapshot_bytes{ {{- $of -}} } > 0) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{ {{- $of -}} }[3d]))
           labels:
             severity: warning
           annotations:
             summary: "{{ $cluster }}, in the last 3d: snapshots shrank by more than half"
             description: |-
-              Quorate: continues to prune older snapshots according to quorate.backup.keep
-              next step: if keys were deleted by mistake, restore an older snapshot before it is pruned; the backup's log names the recent snapshots: {{ $backupLog }}
+              Quorate: goes on with the backup
+              next step: if keys were deleted by mistake, restore an older snapshot; this names the store: kubectl quorate status {{ $target }}
         {{- end }}
 {{- end }}

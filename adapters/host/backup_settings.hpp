@@ -1,0 +1,59 @@
+// The settings of a cluster's backup: a JSON file that every agent reads again while it runs, so
+// that a change stops no member. `quorate backup enable` writes it on a machine; in Kubernetes it
+// is a key of the chart's ConfigMap. It holds no secret. Those lie in a directory beside it, one
+// file for each variable.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapters/base/result.hpp"
+
+namespace quorate::host {
+
+using Variables = std::map<std::string, std::string>;  // of the environment, by name
+
+struct BackupSettings {
+    bool enabled = false;  // the other fields are kept while it is off
+    std::string store = {};
+    bool continuous = true;     // false: only scheduled snapshots
+    std::string schedule = {};  // empty: every 24 hours
+    std::string keep = {};      // empty: nothing is deleted
+    std::string drill = {};     // empty: no drills
+    // Public keys. The one word "none" permits plain objects in a store that has encrypted ones;
+    // an empty list does not.
+    std::vector<std::string> encrypt_to = {};
+    Variables environment = {};  // what the store needs and is not secret, such as AWS_REGION
+    std::string secret = {};     // in Kubernetes: the Secret with the store's credentials
+    std::string pod = {};        // in Kubernetes: the Service of a pod that alone reaches the store
+    bool operator==(const BackupSettings&) const = default;
+};
+
+bool is_encrypted(const BackupSettings& settings);
+
+// Refused: `text` is not such a file. `where` names it in the message.
+Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where);
+// nullopt: there is no such file.
+Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem::path& file);
+Result<void> write_backup_settings(const std::filesystem::path& file,
+                                   const BackupSettings& settings);
+
+// The variables in a directory of credentials; none if the directory is missing.
+Result<Variables> read_credentials(const std::filesystem::path& directory);
+// Makes the directory hold exactly these, with mode 0600. Unchanged files are not written.
+Result<void> write_credentials(const std::filesystem::path& directory, const Variables& wanted);
+
+// Whether this variable is part of an S3 key.
+bool is_part_of_key(std::string_view name);
+
+// The variables with which a program reaches the store: those of the settings and those in
+// `directory`. What a store reads from there by itself, and again when it changes, is left out;
+// QUORATE_STORE_SECRETS_DIR names the place.
+Result<Variables> store_variables(const BackupSettings& settings,
+                                  const std::filesystem::path& directory);
+
+}  // namespace quorate::host

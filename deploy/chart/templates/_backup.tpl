@@ -1,0 +1,132 @@
+{{- /* quorate.backup; without a schedule there, what vCluster's snapshots.auto asks for. */}}
+{{- define "quorate.backup" -}}
+{{- $backup := deepCopy .Values.quorate.backup }}
+{{- $auto := dig "auto" dict (.Values.snapshots | default dict) }}
+{{- if and $auto.schedule (not $backup.schedule) (not $backup.continuous) }}
+{{- $type := dig "storage" "type" "" $auto }}
+{{- if ne $type "s3" }}
+{{- fail (printf "snapshots.auto.storage.type: %s: only s3 is supported here; to back up to a volume, use quorate.backup" ($type | default "none")) }}
+{{- end }}
+{{- $credential := dig "storage" "s3" "credential" dict $auto }}
+{{- if ne ($credential.secretNamespace | default .Release.Namespace) .Release.Namespace }}
+{{- fail (printf "snapshots.auto.storage.s3.credential.secretNamespace: %s: the Secret must be in namespace %s" $credential.secretNamespace .Release.Namespace) }}
+{{- end }}
+{{- $keep := list }}
+{{- with dig "retention" "maxSnapshots" 0 $auto }}{{ $keep = append $keep (printf "last=%d" (int64 .)) }}{{ end }}
+{{- with dig "retention" "period" 0 $auto }}{{ $keep = append $keep (printf "within=%dd" (int64 .)) }}{{ end }}
+{{- $backup = mergeOverwrite $backup (dict "schedule" $auto.schedule "timeZone" ($auto.timezone | default "")
+      "store" (dig "storage" "s3" "url" "" $auto) "credentials" ($credential.secretName | default "") "keep" (join "," $keep)) }}
+{{- end }}
+{{- toYaml $backup }}
+{{- end }}
+
+{{- /* "true" when the store is on a claim of its own, which a pod of its own mounts. */}}
+{{- define "quorate.backupPod" -}}
+{{- $backup := include "quorate.backup" . | fromYaml }}
+{{- if and (or $backup.schedule $backup.continuous) $backup.volumeClaim (hasPrefix "file://" $backup.store) }}true{{ end }}
+{{- end }}
+
+{{- define "quorate.backupSelector" -}}
+{{ include "quorate.selector" . }}
+app.kubernetes.io/component: backup
+release: {{ .Release.Name }}
+{{ include "quorate.name" . }}-backup: "true"
+{{- end }}
+
+{{- define "quorate.checkBackup" -}}
+{{- $backup := include "quorate.backup" . | fromYaml }}
+{{- if or $backup.schedule $backup.continuous }}
+{{- if ne (include "quorate.store" .) "etcd.embedded" }}
+{{- fail "quorate.backup: works only with the embedded etcd; remove it, or switch to controlPlane.backingStore.etcd.embedded" }}
+{{- end }}
+{{- if not $backup.store }}
+{{- fail "quorate.backup.store: backups need a destination; set s3://bucket/prefix, or file:///backup with quorate.backup.volumeClaim" }}
+{{- end }}
+{{- if regexMatch "^(s3|oci)://([^/]*@|[^/]*:[^/0-9].*@|.*\\?)" $backup.store }}
+{{- fail "quorate.backup.store: contains a user name, a password or parameters; put credentials in the Secret that quorate.backup.credentials names" }}
+{{- end }}
+{{- $directory := printf "%s/" (regexReplaceAll "^(file|container)://" $backup.store "") }}
+{{- if $backup.volumeClaim }}
+{{- if not (hasPrefix "file:///backup/" (printf "%s/" $backup.store)) }}
+{{- fail "quorate.backup.volumeClaim: the claim is mounted at /backup, but quorate.backup.store is elsewhere; set the store to file:///backup, or remove volumeClaim" }}
+{{- end }}
+{{- else if hasPrefix "/" $directory }}
+{{- $mounted := false }}
+{{- range .Values.controlPlane.statefulSet.persistence.addVolumeMounts }}
+{{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $directory }}{{ $mounted = true }}{{ end }}
+{{- end }}
+{{- if not $mounted }}
+{{- fail "quorate.backup.volumeClaim: a file:// store needs a volume; name a PersistentVolumeClaim to mount at /backup, or mount a volume that all replicas share with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
+{{- end }}
+{{- end }}
+{{- if and $backup.drill (or (without $backup.encryptTo "none") (not $backup.continuous)) }}
+{{- fail "quorate.backup.drill: needs continuous: true and an unencrypted backup (no encryptTo); change those values, or remove drill" }}
+{{- end }}
+{{- if and .Values.quorate.beginFrom.identity (not $backup.encryptTo) }}
+{{- fail "quorate.backup.encryptTo: quorate.beginFrom restores an encrypted backup, and the new backup would be plain; set a public key, or [none]" }}
+{{- end }}
+{{- range $backup.env }}
+{{- if hasKey . "valueFrom" }}
+{{- fail (printf "quorate.backup.env: %s has valueFrom; give it a value, or make it a key of the Secret that quorate.backup.credentials names" .name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* What the agents read as backup.json (adapters/host/backup_settings.hpp). */}}
+{{- define "quorate.backupSettings" -}}
+{{- $backup := include "quorate.backup" . | fromYaml }}
+{{- $settings := dict "enabled" false }}
+{{- if or $backup.schedule $backup.continuous }}
+{{- $schedule := $backup.schedule }}
+{{- if and $backup.timeZone (regexMatch "[ @]" $schedule) }}
+{{- $schedule = printf "CRON_TZ=%s %s" $backup.timeZone $schedule }}
+{{- end }}
+{{- $environment := dict }}
+{{- range $backup.env }}{{ $_ := set $environment .name (ternary "" (toString .value) (kindIs "invalid" .value)) }}{{ end }}
+{{- $settings = dict "enabled" true "store" $backup.store "continuous" $backup.continuous "schedule" $schedule
+      "keep" $backup.keep "drill" $backup.drill "encrypt_to" $backup.encryptTo "environment" $environment "secret" $backup.credentials
+      "pod" (ternary (printf "%s-backup.%s" (include "quorate.name" .) .Release.Namespace) "" (eq (include "quorate.backupPod" .) "true")) }}
+{{- end }}
+{{- toPrettyJson $settings }}
+{{- end }}
+
+{{- /* quorate.beginFrom, as the variables of tools/quorate/begin_in_pod.hpp. */}}
+{{- define "quorate.beginVariables" -}}
+{{- $from := .Values.quorate.beginFrom }}
+{{- if and $from.empty $from.store }}
+{{- fail "quorate.beginFrom: both store and empty are set; keep store to restore a backup, or empty to begin without data" }}
+{{- end }}
+{{- $variables := dict }}
+{{- if $from.empty }}{{ $_ := set $variables "QUORATE_BEGIN_EMPTY" "true" }}{{ end }}
+{{- if $from.store }}
+{{- range $key, $name := dict "store" "FROM" "snapshot" "SNAPSHOT" "identity" "IDENTITY" "cluster" "CLUSTER" "timeline" "TIMELINE"
+      "to" "TO" "revision" "REVISION" "beforeDelete" "BEFORE_DELETE" "signedBy" "SIGNED_BY" "giveUp" "GIVE_UP" }}
+{{- with get $from $key }}
+{{- $_ := set $variables (printf "QUORATE_BEGIN_%s" $name) (ternary (int64 . | toString) (toString .) (eq $key "revision")) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toPrettyJson $variables }}
+{{- end }}
+
+{{- /* The ports on which the agents reach the stores of quorate.backup and quorate.beginFrom, beside 443. */}}
+{{- define "quorate.storePorts" -}}
+{{- $backup := include "quorate.backup" . | fromYaml }}
+{{- $urls := list .Values.quorate.beginFrom.store }}
+{{- if or $backup.schedule $backup.continuous }}{{ $urls = append $urls $backup.store }}{{ end }}
+{{- if compact $urls }}
+{{- range concat $backup.env .Values.controlPlane.statefulSet.env }}
+{{- if regexMatch "(?i)ENDPOINT|_PROXY$" .name }}{{ $urls = append $urls (toString .value) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $ports := list }}
+{{- range $urls }}
+{{- with regexFind ":[0-9]+$" (regexFind "^(https?|oci)://[^/]+" .) }}
+{{- $ports = append $ports (trimPrefix ":" .) }}
+{{- else }}
+{{- if hasPrefix "http://" . }}{{ $ports = append $ports "80" }}{{ end }}
+{{- end }}
+{{- end }}
+{{- join " " (uniq $ports) }}
+{{- end }}
