@@ -15,7 +15,7 @@ test('core', executable('core_test',
   'core_version_gate_test.cpp', 'core_volume_table_test.cpp', 'core_volume_test.cpp', 'core_migration_test.cpp',
   'core_losses_test.cpp',
   'core_deletion_test.cpp',
-  'core_backup_choice_test.cpp',
+  'core_backup_choice_test.cpp', 'core_backup_health_test.cpp',
   'core_restore_order_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
