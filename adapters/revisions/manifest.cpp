@@ -179,6 +179,17 @@ Result<Manifest> parse_manifest(const std::string& text, const std::string& wher
     }
 }
 
+std::string to_json(const std::vector<Fork>& ancestry) { return dump_of(json_of(ancestry)); }
+
+std::vector<Fork> parse_ancestry(const std::string& text) {
+    const Json json = parse_json(text);
+    try {
+        return json.is_array() ? forks_in(json) : std::vector<Fork>();
+    } catch (const Json::exception&) {
+        return {};
+    }
+}
+
 std::string ancestry_record(const Lineage& lineage, Epoch epoch,
                             const std::vector<Fork>& ancestry) {
     return dump_of(
@@ -186,15 +197,10 @@ std::string ancestry_record(const Lineage& lineage, Epoch epoch,
 }
 
 std::vector<Fork> ancestry_in(const std::string& record, const Lineage& lineage, Epoch epoch) {
-    const Json json = parse_json(record);
-    try {
-        if (!json.is_object() || json.at("cluster") != lineage.value ||
-            json.at("epoch") != epoch.value)
-            return {};
-        return forks_in(json.at("parents"));
-    } catch (const Json::exception&) {
+    Json json = parse_json(record);
+    if (!json.is_object() || json["cluster"] != lineage.value || json["epoch"] != epoch.value)
         return {};
-    }
+    return parse_ancestry(dump_of(json["parents"]));
 }
 
 }  // namespace quorate::revisions

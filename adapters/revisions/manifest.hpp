@@ -20,6 +20,10 @@ Result<void> sign(Manifest& manifest, const pki::SigningKey& key);
 // names the field. `where`: the object that holds the text.
 Result<Manifest> parse_manifest(const std::string& text, const std::string& where);
 
+std::string to_json(const std::vector<Fork>& ancestry);
+// Empty: the text is damaged. An ancestry is not worth a failed restore.
+std::vector<Fork> parse_ancestry(const std::string& text);
+
 // The ancestry lies in the database itself, so that it reaches every member with the data and is in
 // every snapshot. etcd copies a bucket that it does not know, and does not hash it.
 inline constexpr std::string_view ancestry_bucket = "quorate";

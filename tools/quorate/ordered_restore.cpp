@@ -11,6 +11,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/json_text.hpp"
@@ -38,6 +39,11 @@ std::optional<Revision> served_before(const Received& received, const std::strin
     const Json order = json_in(**text);
     if (!order.is_object() || order.value("token", "") != token) return std::nullopt;
     return Revision{order.value("served", std::int64_t{0})};
+}
+
+std::vector<Fork> ancestry_of(const Received& received) {
+    const Json order = json_in(read_file(received.order()).value_or(std::nullopt).value_or(""));
+    return revisions::parse_ancestry(text_field(order, "/parents"));
 }
 
 struct OrderInForce {
@@ -80,8 +86,10 @@ Result<void> restore_if_ordered(const ReadRestoreOrder& read_order, Ordinal self
     if (!order) return {};
     place.only_at = order->stopped_at;
     RestoredVolume volume(place);
-    const auto prepared =
-        volume.prepare({.place = Received(place.volume).snapshot(), .name = {}}, order->served);
+    const Received received(place.volume);
+    const auto prepared = volume.prepare(
+        {.place = received.snapshot(), .name = {}, .ancestry = ancestry_of(received)},
+        order->served);
     if (!prepared) {
         warn("cannot restore the snapshot, and starts without it: " + text_of(prepared.error()));
         return {};
@@ -138,7 +146,8 @@ std::optional<RestoreOrder> restore_order_in(const Json& statefulset) {
 }
 
 Result<void> receive_snapshot(const fs::path& from, const disk::Volume& volume,
-                              const std::string& token, Revision served) {
+                              const std::string& token, Revision served,
+                              const std::string& parents) {
     const Received received(volume);
     if (auto gone = remove_tree(received.folder); !gone) return gone;
     if (auto made = make_directory(received.folder); !made) return made;
@@ -153,8 +162,9 @@ Result<void> receive_snapshot(const fs::path& from, const disk::Volume& volume,
         static_cast<void>(remove_tree(received.folder).has_value());
         return fits;
     }
-    return replace_file(received.order(),
-                        json_line({{"token", token}, {"served", served.value}}) + "\n");
+    return replace_file(
+        received.order(),
+        json_line({{"token", token}, {"served", served.value}, {"parents", parents}}) + "\n");
 }
 
 Result<void> carry_out_restore(const ReadRestoreOrder& read_order, Ordinal self,

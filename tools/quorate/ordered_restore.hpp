@@ -24,9 +24,11 @@ std::string to_text(const RestoreOrder& order);
 std::optional<RestoreOrder> restore_order_in(const nlohmann::json& statefulset);
 
 // Keeps the file `from`, any backup of etcd, on the volume until it is ordered.
-// `served`: the newest revision that clients may have seen.
+// `served`: the newest revision that clients may have seen. `parents`: of the timeline that
+// will begin with it, by revisions::to_json.
 Result<void> receive_snapshot(const std::filesystem::path& from, const disk::Volume& volume,
-                              const std::string& token, Revision served);
+                              const std::string& token, Revision served,
+                              const std::string& parents = {});
 
 // Asks the API server. A Failure: it did not say whether there is an order.
 using ReadRestoreOrder = std::function<Result<std::optional<RestoreOrder>>()>;

@@ -35,6 +35,7 @@ namespace fs = std::filesystem;
 struct ReceiveArguments {
     std::string token;
     std::int64_t served = 0;
+    std::string parents;
 };
 
 struct RestoreArguments {
@@ -200,7 +201,7 @@ Exit receive(const ReceiveArguments& arguments) {
         return fail(Exit::usage, "restore receive is for pods; kubectl quorate restore calls it");
     const auto places = host::places_in_pod(pod_data_dir, layout, Ordinal{0});
     const auto done = receive_snapshot("/dev/stdin", {places.volume}, arguments.token,
-                                       Revision{arguments.served});
+                                       Revision{arguments.served}, arguments.parents);
     return done ? Exit::ok : unusable(done.error());
 }
 
@@ -234,6 +235,8 @@ void add_restore(const Verb& program) {
     receiving.add_option("--token", received->token, "token of the plan").required();
     receiving.add_option("--served", received->served, "the newest revision that clients have seen")
         .required();
+    receiving.add_option("--parents", received->parents,
+                         "the timelines that the snapshot is from, as JSON");
     receiving.runs([received] { return receive(*received); });
 }
 

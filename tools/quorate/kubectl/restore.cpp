@@ -11,6 +11,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/host/settings.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "adapters/store/packing.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/from_snapshot.hpp"
@@ -126,10 +127,11 @@ Result<void> upload(const Cluster& cluster, const RestorePlan& plan, const Scrat
     const auto first = std::find_if(pods.begin(), pods.end(),
                                     [](const Pod& pod) { return pod.ordinal == Ordinal{0}; });
     if (first == pods.end()) return refused("has no replica 0; start it first", cluster.name());
-    const auto sent = cluster.send(*first,
-                                   {"quorate", "restore", "receive", "--token", plan.token,
-                                    "--served", std::to_string(plan.served.value)},
-                                   scratch / "packed", upload_deadline);
+    const auto sent = cluster.send(
+        *first,
+        {"quorate", "restore", "receive", "--token", plan.token, "--served",
+         std::to_string(plan.served.value), "--parents", revisions::to_json(plan.source.ancestry)},
+        scratch / "packed", upload_deadline);
     if (!sent) return tl::unexpected(sent.error());
     return {};
 }
