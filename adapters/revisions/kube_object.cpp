@@ -18,10 +18,34 @@ std::string_view proto_bytes(std::string_view message, std::uint64_t number) {
     return {};
 }
 
+void add_cluster_ip(KubeObject& service, std::string_view ip) {
+    if (!ip.empty() && ip != "None") service.addresses.push_back("cluster IP " + std::string(ip));
+}
+
+void add_node_port(KubeObject& service, std::uint64_t port) {
+    if (port != 0) service.addresses.push_back("node port " + std::to_string(port));
+}
+
+// The field numbers are those of ServiceSpec and ServicePort in k8s.io/api/core/v1/generated.proto.
+void add_addresses(KubeObject& service, std::string_view spec) {
+    constexpr std::uint64_t ports = 1, cluster_ip = 3, health_check_node_port = 12;
+    constexpr std::uint64_t cluster_ips = 18, node_port = 5;
+    disk::ProtoReader reader(spec);
+    for (disk::ProtoField field; reader.next(field);) {
+        if (field.number == cluster_ip || field.number == cluster_ips)
+            add_cluster_ip(service, field.bytes);
+        if (field.number == health_check_node_port) add_node_port(service, field.value);
+        if (field.number != ports) continue;
+        disk::ProtoReader port(field.bytes);
+        for (disk::ProtoField part; port.next(part);)
+            if (part.number == node_port) add_node_port(service, part.value);
+    }
+}
+
 // The field numbers are those of runtime.Unknown, ObjectMeta and OwnerReference in the files
 // generated.proto of k8s.io/apimachinery.
 std::optional<KubeObject> from_protobuf(std::string_view envelope) {
-    constexpr std::uint64_t raw = 2, metadata = 1;
+    constexpr std::uint64_t type = 1, kind = 2, raw = 2, metadata = 1, spec = 2, volume_name = 3;
     constexpr std::uint64_t uid = 5, deletion_timestamp = 9, owner_references = 13, owner_uid = 4;
     KubeObject object;
     disk::ProtoReader reader(proto_bytes(proto_bytes(envelope, raw), metadata));
@@ -32,25 +56,51 @@ std::optional<KubeObject> from_protobuf(std::string_view envelope) {
             object.owners.emplace_back(proto_bytes(field.bytes, owner_uid));
     }
     if (reader.malformed()) return std::nullopt;
+    const std::string_view its_kind = proto_bytes(proto_bytes(envelope, type), kind);
+    const std::string_view its_spec = proto_bytes(proto_bytes(envelope, raw), spec);
+    if (its_kind == "Service") add_addresses(object, its_spec);
+    if (its_kind == "PersistentVolumeClaim") object.volume = proto_bytes(its_spec, volume_name);
     return object;
 }
 
-std::string uid_in(const nlohmann::json& object) {
-    const auto uid = object.find("uid");
-    return uid != object.end() && uid->is_string() ? uid->get<std::string>() : std::string();
+// Null when `object` has no such field, or is no object.
+const nlohmann::json& json_field(const nlohmann::json& object, const char* name) {
+    static const nlohmann::json none;
+    const auto found = object.find(name);
+    return found == object.end() ? none : *found;
+}
+
+std::string json_string(const nlohmann::json& value) {
+    return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+void add_json_addresses(KubeObject& service, const nlohmann::json& spec) {
+    const auto add_port = [&](const nlohmann::json& port) {
+        if (port.is_number_unsigned()) add_node_port(service, port.get<std::uint64_t>());
+    };
+    add_cluster_ip(service, json_string(json_field(spec, "clusterIP")));
+    for (const auto& ip : json_field(spec, "clusterIPs"))
+        add_cluster_ip(service, json_string(ip));
+    add_port(json_field(spec, "healthCheckNodePort"));
+    for (const auto& port : json_field(spec, "ports"))
+        add_port(json_field(port, "nodePort"));
 }
 
 std::optional<KubeObject> from_json_text(std::string_view text) {
     const auto json = parse_json(text);
-    const auto metadata = json.find("metadata");
-    if (metadata == json.end() || !metadata->is_object()) return std::nullopt;
+    const auto& metadata = json_field(json, "metadata");
+    if (!metadata.is_object()) return std::nullopt;
     KubeObject object;
-    object.uid = uid_in(*metadata);
-    const auto timestamp = metadata->find("deletionTimestamp");
-    object.is_terminating = timestamp != metadata->end() && !timestamp->is_null();
-    if (const auto owners = metadata->find("ownerReferences"); owners != metadata->end())
-        for (const auto& owner : *owners)
-            object.owners.push_back(uid_in(owner));
+    object.uid = json_string(json_field(metadata, "uid"));
+    object.is_terminating = !json_field(metadata, "deletionTimestamp").is_null();
+    for (const auto& owner : json_field(metadata, "ownerReferences"))
+        object.owners.push_back(json_string(json_field(owner, "uid")));
+    if (json_string(json_field(json, "apiVersion")) != "v1") return object;
+    const std::string kind = json_string(json_field(json, "kind"));
+    const auto& spec = json_field(json, "spec");
+    if (kind == "Service") add_json_addresses(object, spec);
+    if (kind == "PersistentVolumeClaim")
+        object.volume = json_string(json_field(spec, "volumeName"));
     return object;
 }
 

@@ -3,17 +3,11 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
+
+#include "core/rules/partial_restore.hpp"
 
 namespace quorate::revisions {
-
-struct KubeObject {
-    std::string uid;
-    std::vector<std::string> owners;  // their UIDs
-    bool is_terminating = false;      // it has a deletion timestamp
-};
 
 // nullopt: the value is no Kubernetes object, is malformed, or is opaque.
 std::optional<KubeObject> read_kube_object(std::string_view value);

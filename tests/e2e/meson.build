@@ -60,6 +60,19 @@ foreach release, short : {'3.4': 0, '3.5': 1, '3.6': 2, '3.7': 3, '3.5.23': -1, 
   endforeach
 endforeach
 
+# Some keys return into a running cluster. The long cases need Kubernetes, or wait for a backup in vain.
+partial_restore_tests = executable('partial_restore', 'partial_restore_test.cpp',
+  include_directories: root, link_with: [e2e_support, adapters_host],
+  dependencies: [gtest_main_optimized, json, threads])
+foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Long*'}
+  test('e2e-' + name, partial_restore_tests,
+    suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
+    args: '--gtest_filter=' + cases,
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 900)
+endforeach
+
 # What takes long, and is proven in other ways as well.
 foreach name, cases : {'long': 'Long*:-Long/Migration*', 'migration-faults': 'Long/Migration*'}
   test('e2e-' + name, e2e_tests,

@@ -11,6 +11,7 @@
 #include "adapters/local/file_lock.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/await_backup.hpp"
 #include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
@@ -19,6 +20,7 @@
 #include "tools/quorate/member.hpp"
 #include "tools/quorate/ordered_restore.hpp"
 #include "tools/quorate/output.hpp"
+#include "tools/quorate/partial_restore.hpp"
 #include "tools/quorate/render.hpp"
 #include "tools/quorate/replace_content.hpp"
 #include "tools/quorate/restore_plan.hpp"
@@ -45,6 +47,7 @@ struct RestoreArguments {
     std::string token;
     Source source;
     MomentArguments moment;
+    PartialRestoreArguments partial;
 };
 
 Result<RestorePlace> place_of(const local::Layout& layout) {
@@ -70,6 +73,8 @@ Exit plan(RestoreArguments arguments) {
     const auto moment = moment_of(arguments.moment);
     if (!moment) return fail(Exit::usage, moment.error());
     arguments.source.moment = *moment;
+    if (auto valid = check_partial_restore_options(arguments.partial); !valid)
+        return fail(Exit::usage, valid.error());
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl quorate restore"); !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
@@ -79,6 +84,11 @@ Exit plan(RestoreArguments arguments) {
     const auto member = serving_member(layout, status);
     arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
     arguments.source.workplace = layout.root();
+    if (arguments.partial.selection)
+        return member ? plan_partial_restore_in(layout, arguments.partial, arguments.source,
+                                                *member, arguments.output == "json")
+                      : fail(Exit::refused, member.error());
+    if (member) await_deletion_in_backup(arguments.source, *member);
     if (auto found = check_source(arguments.source); !found)
         return fail(Exit::usage, found.error());
     if (!member)
@@ -136,6 +146,7 @@ Exit apply(const RestoreArguments& arguments) {
         return fail(Exit::refused,
                     "the token does not match the latest plan; run quorate restore plan");
     use_remembered_variables(layout, plan->source.place);
+    if (is_partial_restore(*plan)) return apply_partial_restore_in(layout, *plan);
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
     const Consent& more = arguments.source.give_up;
@@ -209,7 +220,8 @@ Exit receive(const ReceiveArguments& arguments) {
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
-    const Verb verb = program.add_verb("restore", "restores a running cluster from a snapshot");
+    const Verb verb = program.add_verb(
+        "restore", "restores a running cluster, or some of its keys, from a backup");
     const Verb planned = verb.add_verb("plan", "shows what a restore would change");
     planned.add_option("source", arguments->source.place, "snapshot store or snapshot file")
         .required();
@@ -217,6 +229,7 @@ void add_restore(const Verb& program) {
                        "snapshot in the store; default: the newest");
     add_give_up(planned, arguments->source.give_up);
     add_source_options(planned, arguments->source, arguments->moment, "--to");
+    add_partial_restore_options(planned, arguments->partial);
     planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     add_output(planned, arguments->output);
     planned.runs([arguments] { return plan(*arguments); });

@@ -62,8 +62,9 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.plan.source.sha256 = fetched->sha256;
     preview.plan.source.ancestry = fetched->ancestry;
     preview.plan.name = fetched->title;
+    const Lineage& own = wanted.asker.lineage;
+    if (!own.value.empty() && fetched->cluster != own) preview.other = fetched->cluster;
     if (member == nullptr) return preview;
-    if (fetched->cluster != member->origin.lineage) preview.other = fetched->cluster;
 
     const Instant asked = clock::since_boot();
     const auto today = member->client->snapshot(folder / "today.db", snapshot_deadline);

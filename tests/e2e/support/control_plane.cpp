@@ -69,12 +69,11 @@ void ControlPlane::start_api_server(const Cluster& cluster) {
                       "--etcd-keyfile=" + (pki / "client.key").string()});
 }
 
-void ControlPlane::start_controllers() {
+void ControlPlane::start_controllers(const std::string& names) {
     controllers_.start({programs() / "kube-controller-manager", "--leader-elect=false",
                         "--bind-address=127.0.0.1", "--secure-port=" + std::to_string(free_port()),
                         "--cert-dir=" + (dir_ / "controllers").string(),
-                        "--kubeconfig=" + (dir_ / "kubeconfig").string(),
-                        "--controllers=deployment,replicaset,serviceaccount"},
+                        "--kubeconfig=" + (dir_ / "kubeconfig").string(), "--controllers=" + names},
                        dir_ / "controllers.log");
 }
 

@@ -23,7 +23,8 @@ class ControlPlane {
     void start_api_server(const std::vector<std::string>& store);
     void start_api_server(const Cluster& cluster);
     void kill_api_server() { server_.kill(); }
-    void start_controllers();
+    // `names`: as for the flag --controllers of kube-controller-manager.
+    void start_controllers(const std::string& names = "deployment,replicaset,serviceaccount");
     Process& controllers() { return controllers_; }
 
     http::Request request(const std::string& path) const;  // a GET by the administrator

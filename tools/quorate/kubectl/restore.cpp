@@ -14,6 +14,7 @@
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/store/packing.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/await_backup.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubectl/backup_store.hpp"
@@ -22,6 +23,7 @@
 #include "tools/quorate/kubectl/restore_order.hpp"
 #include "tools/quorate/kubectl/verbs.hpp"
 #include "tools/quorate/ordered_restore.hpp"
+#include "tools/quorate/partial_restore.hpp"
 #include "tools/quorate/restore_preview.hpp"
 
 namespace quorate::cli::kubectl {
@@ -32,6 +34,7 @@ constexpr Span upload_deadline = hours(1);
 struct RestoreArguments : CommonArguments {
     Source source;
     MomentArguments moment;
+    PartialRestoreArguments partial;
     std::string token;
     std::string wait = "15m";
 };
@@ -67,6 +70,7 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     if (member != nullptr) source.asker = backup_owner(*member);
     if (auto reached = reach_store(cluster, source.place); !reached)
         return tl::unexpected(print_failure(reached.error(), cluster.spoken()));
+    if (member != nullptr) await_deletion_in_backup(source, *member);
     if (auto found = check_source(source); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
     if (!record) return tl::unexpected(print_failure(record.error(), cluster.spoken()));
@@ -87,7 +91,37 @@ std::string apply_command(const Cluster& cluster, const RestorePlan& plan) {
     return command + " --token " + plan.token + " " + cluster.name() + cluster.spoken().flags;
 }
 
+// Plans a partial restore, or carries it out. Both read and write through a forwarded port.
+Exit restore_partially(const RestoreArguments& arguments, bool applies) {
+    if (auto valid = check_partial_restore_options(arguments.partial); !valid)
+        return fail(Exit::usage, valid.error());
+    const auto moment = moment_of(arguments.moment);
+    if (!moment) return fail(Exit::usage, moment.error());
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));
+    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+    const auto member = forwarded_member(*cluster, scratch.path());
+    if (!member) return print_failure(member.error(), cluster->spoken());
+    Source source = arguments.source;
+    source.moment = *moment;
+    if (auto reached = reach_store(*cluster, source.place); !reached)
+        return print_failure(reached.error(), cluster->spoken());
+    if (applies)
+        return apply_partial_restore(arguments.partial, source, arguments.token, *member,
+                                     scratch.path());
+    const auto preview =
+        preview_partial_restore(arguments.partial, source, *member, scratch.path());
+    if (!preview) return preview.error();
+    const std::string command =
+        apply_command(*cluster, preview->plan) + partial_restore_options(arguments.partial);
+    if (!printed(arguments, json_of(*preview)))
+        std::cout << render(*preview, command) << std::flush;
+    return Exit::ok;
+}
+
 Exit plan(const RestoreArguments& arguments) {
+    if (arguments.partial.is_given()) return restore_partially(arguments, false);
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));
@@ -137,6 +171,7 @@ Result<void> upload(const Cluster& cluster, const RestorePlan& plan, const Scrat
 }
 
 Exit apply(const RestoreArguments& arguments) {
+    if (arguments.partial.is_given()) return restore_partially(arguments, true);
     const auto wait = duration_of("--wait", arguments.wait);
     if (!wait) return Exit::usage;
     const auto cluster = Cluster::find(arguments);
@@ -180,13 +215,15 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
                     "snapshot in the store; default: the newest");
     add_give_up(verb, arguments.source.give_up);
     add_source_options(verb, arguments.source, arguments.moment, "--to");
+    add_partial_restore_options(verb, arguments.partial);
 }
 
 }  // namespace
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();
-    const Verb verb = program.add_verb("restore", "restores a cluster from a snapshot");
+    const Verb verb =
+        program.add_verb("restore", "restores a cluster, or some of its keys, from a backup");
     const Verb planned = verb.add_verb("plan", "shows what a restore would change");
     add_source(planned, *arguments);
     add_formats(planned, *arguments, Formats::machine);

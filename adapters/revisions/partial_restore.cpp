@@ -1,0 +1,223 @@
+#include "adapters/revisions/partial_restore.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <thread>
+
+#include "adapters/disk/bbolt.hpp"
+#include "adapters/revisions/kube_object.hpp"
+#include "adapters/revisions/record.hpp"
+
+namespace quorate::revisions {
+namespace {
+
+constexpr Span key_call_deadline = seconds(30);
+constexpr std::int64_t keys_per_read = 64;
+// Halving a transaction down to one key takes seven attempts, and an election a few more.
+constexpr int attempts_without_progress_max = 12;
+// Kubernetes' controllers see a write within milliseconds, and do not tell when they have.
+constexpr auto pause_for_controllers = std::chrono::seconds(2);
+constexpr auto pause_before_retry = std::chrono::seconds(1);
+
+KubeObject object_or_none(std::string_view value) {
+    return read_kube_object(value).value_or(KubeObject{});
+}
+
+// The newest version of each key that `wanted` accepts.
+Result<KeyContents> read_live_keys(
+    const std::filesystem::path& db,
+    const std::function<bool(std::string_view key, std::string_view value)>& wanted) {
+    KeyContents keys;
+    std::size_t bytes = 0;
+    const auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
+        if (record.bucket != "key" || bytes > selected_bytes_max) return;
+        const std::string_view key = user_key(record.value), value = user_value(record.value);
+        if (const auto older = keys.find(key); older != keys.end()) {
+            bytes -= key.size() + older->second.value.size();
+            keys.erase(older);
+        }
+        if (RecordKey(record.key).deletes || !wanted(key, value)) return;
+        bytes += key.size() + value.size();
+        keys.emplace(key, KeyContent{std::string(value), lease_of(record.value)});
+    });
+    if (!walked) return tl::unexpected(walked.error());
+    if (bytes > selected_bytes_max)
+        return refused("hold more than " + std::to_string(selected_bytes_max >> 20) +
+                           " MiB; restore them in parts, by longer prefixes",
+                       "the selected keys");
+    for (auto& [key, content] : keys)
+        content.object = object_or_none(content.value);
+    return keys;
+}
+
+template <class T>
+tl::unexpected<Failure> call_failure(const etcd::Answer<T>& answer) {
+    if (const auto* lost = std::get_if<Unknown>(&answer)) return unavailable(lost->text, "etcd");
+    const Refused& no = std::get<Refused>(answer);
+    if (etcd::is_about_users(no))
+        return refused(no.text + "; give the role root to the user of Quorate's client certificate",
+                       "etcd");
+    const bool passes = no.refusal == Refusal::not_reachable || no.refusal == Refusal::no_leader ||
+                        no.refusal == Refusal::too_many_requests;
+    return passes ? unavailable(no.text, "etcd") : refused(no.text, "etcd");
+}
+
+template <class T>
+bool is_refused_as(const etcd::Answer<T>& answer, Refusal refusal) {
+    const auto* no = std::get_if<Refused>(&answer);
+    return no != nullptr && no->refusal == refusal && !etcd::is_about_users(*no);
+}
+
+// The next keys from `first` to `last`; none: there are no more.
+Result<std::vector<etcd::StoredKey>> read_page(etcd::Client& member, const std::string& first,
+                                               const std::string& last) {
+    auto answer = member.range(first, last, keys_per_read, key_call_deadline);
+    if (is_refused_as(answer, Refusal::not_possible))  // the values are too large for one answer
+        answer = member.range(first, last, 1, key_call_deadline);
+    if (auto* page = std::get_if<std::vector<etcd::StoredKey>>(&answer)) return std::move(*page);
+    return call_failure(answer);
+}
+
+void add_current(KeyContents& keys, const etcd::StoredKey& one) {
+    keys[one.key] = {one.value, one.lease, one.created, one.modified, object_or_none(one.value)};
+}
+
+Result<void> read_named(etcd::Client& member, const std::set<std::string>& names,
+                        KeyContents& keys) {
+    for (auto next = names.begin(); next != names.end();) {
+        const auto page = read_page(member, *next, *names.rbegin());
+        if (!page) return tl::unexpected(page.error());
+        if (page->empty()) break;
+        for (const etcd::StoredKey& one : *page)
+            if (names.contains(one.key)) add_current(keys, one);
+        next = names.upper_bound(page->back().key);
+    }
+    return {};
+}
+
+Result<void> read_services(etcd::Client& member, KeyContents& keys) {
+    const std::string prefix = "/registry/services/specs/";
+    for (std::string next = prefix;;) {
+        const auto page = read_page(member, next, prefix + '\xFF');
+        if (!page) return tl::unexpected(page.error());
+        if (page->empty()) return {};
+        for (const etcd::StoredKey& one : *page)
+            add_current(keys, one);
+        next = page->back().key + '\0';
+    }
+}
+
+// One partial restore, over all its attempts.
+struct KeyRestorer {
+    etcd::Client& member;
+    const SavedKeys& saved;
+    PartialRestoreOptions options;
+    decltype(PartialRestorePlan::steps) written = {};
+
+    // Unavailable: another attempt may succeed.
+    Result<PartialRestorePlan> attempt() {
+        const auto current = read_current_keys(member, saved);
+        if (!current) return tl::unexpected(current.error());
+        PartialRestorePlan plan = plan_partial_restore(saved, *current, options);
+        for (const RestoreTransaction& transaction : plan.transactions) {
+            if (transaction.after_pause) std::this_thread::sleep_for(pause_for_controllers);
+            if (auto done = write(transaction, *current); !done)
+                return tl::unexpected(done.error());
+            for (const std::string& key : transaction.keys)
+                written[key] = plan.steps[key];
+        }
+        for (const auto& [key, step] : written)
+            plan.steps[key] = step;
+        return plan;
+    }
+
+    Result<void> write(const RestoreTransaction& transaction, const CurrentKeys& current) {
+        std::vector<etcd::StoredKey> puts;
+        for (const std::string& key : transaction.keys) {
+            const KeyContent& content = saved.selected.find(key)->second;
+            const auto present = current.keys.find(key);
+            puts.push_back({key, content.value, content.lease, Revision{},
+                            present == current.keys.end() ? Revision{} : present->second.modified});
+        }
+        const auto answer = member.compare_and_put(puts, key_call_deadline);
+        const bool* succeeded = std::get_if<bool>(&answer);
+        if (succeeded != nullptr && *succeeded) return {};
+        if (succeeded != nullptr || is_refused_as(answer, Refusal::precondition))
+            return unavailable("clients keep changing the keys or their leases", "etcd");
+        // This etcd was started with lower limits for a transaction than its defaults.
+        if (is_refused_as(answer, Refusal::not_possible) && puts.size() > 1) {
+            options.transaction_keys_max = puts.size() / 2;
+            return unavailable(std::get<Refused>(answer).text, "etcd");
+        }
+        return call_failure(answer);
+    }
+};
+
+}  // namespace
+
+Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection) {
+    auto selected = read_live_keys(
+        db, [&](std::string_view key, std::string_view) { return selects(selection, key); });
+    if (!selected) return tl::unexpected(selected.error());
+    std::set<std::string, std::less<>> namespaces, owners;
+    for (const auto& [key, content] : *selected) {
+        if (const std::string_view name = kube_namespace_of(key); !name.empty())
+            namespaces.insert(key_of_kube_namespace(name));
+        owners.insert(content.object.owners.begin(), content.object.owners.end());
+    }
+    for (const auto& [key, content] : *selected) {
+        namespaces.erase(key);
+        owners.erase(content.object.uid);
+    }
+    if (namespaces.empty() && owners.empty()) return SavedKeys{std::move(*selected)};
+    auto related = read_live_keys(db, [&](std::string_view key, std::string_view value) {
+        return namespaces.contains(key) ||
+               (!owners.empty() && owners.contains(object_or_none(value).uid));
+    });
+    if (!related) return tl::unexpected(related.error());
+    return SavedKeys{std::move(*selected), std::move(*related)};
+}
+
+Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved) {
+    std::set<std::string> names;
+    std::set<std::int64_t> leases;
+    bool has_service = false;
+    for (const auto& [key, content] : saved.related)
+        names.insert(key);
+    for (const auto& [key, content] : saved.selected) {
+        names.insert(key);
+        if (const std::string_view name = kube_namespace_of(key); !name.empty())
+            names.insert(key_of_kube_namespace(name));
+        if (!content.object.volume.empty()) names.insert(key_of_kube_volume(content.object.volume));
+        if (content.lease != 0) leases.insert(content.lease);
+        has_service = has_service || !content.object.addresses.empty();
+    }
+    CurrentKeys current;
+    if (auto read = read_named(member, names, current.keys); !read)
+        return tl::unexpected(read.error());
+    if (has_service)
+        if (auto read = read_services(member, current.keys); !read)
+            return tl::unexpected(read.error());
+    for (const std::int64_t lease : leases) {
+        const auto answer = member.lease_granted(lease, key_call_deadline);
+        if (!std::holds_alternative<Span>(answer)) return call_failure(answer);
+        if (std::get<Span>(answer) != Span{}) current.leases.insert(lease);
+    }
+    return current;
+}
+
+Result<PartialRestorePlan> restore_keys(etcd::Client& member, const SavedKeys& saved,
+                                        PartialRestoreOptions options) {
+    KeyRestorer restorer{member, saved, options};
+    for (int in_vain = 0;;) {
+        const std::size_t written_before = restorer.written.size();
+        auto outcome = restorer.attempt();
+        if (outcome || outcome.error().kind == FailureKind::refused) return outcome;
+        in_vain = restorer.written.size() > written_before ? 0 : in_vain + 1;
+        if (in_vain == attempts_without_progress_max) return outcome;
+        std::this_thread::sleep_for(pause_before_retry);
+    }
+}
+
+}  // namespace quorate::revisions

@@ -1,0 +1,151 @@
+// Which keys a partial restore writes, and in which order.
+#include <gtest/gtest.h>
+
+#include "core/rules/partial_restore.hpp"
+
+namespace quorate {
+namespace {
+
+struct PartialRestore : testing::Test {
+    // A Kubernetes object whose UID is its key.
+    KubeObject& save(const std::string& key, const std::string& owner = {}) {
+        KeyContent& content = saved.selected[key] = {"saved"};
+        content.object.uid = key;
+        if (!owner.empty()) content.object.owners = {owner};
+        return content.object;
+    }
+    KubeObject& exists(const std::string& key, std::int64_t created = 5,
+                       std::int64_t modified = 5) {
+        return (current.keys[key] = {"other", 0, Revision{created}, Revision{modified}}).object;
+    }
+    PartialRestorePlan plan() const { return plan_partial_restore(saved, current, options); }
+    KeyAction action(const std::string& key) const { return plan().steps.at(key).action; }
+    // "|" stands between two transactions, and "..." for a pause.
+    std::string order() const {
+        std::string text;
+        for (const RestoreTransaction& transaction : plan().transactions) {
+            if (!text.empty()) text += transaction.after_pause ? "... " : "| ";
+            for (const std::string& key : transaction.keys)
+                text += key + " ";
+        }
+        return text;
+    }
+
+    SavedKeys saved;
+    CurrentKeys current;
+    PartialRestoreOptions options{.planned_at = Revision{10}};
+};
+
+TEST_F(PartialRestore, OfANamespaceSelectsItsObjectsOfAllKinds) {
+    const KeySelection prod{KeySelection::Kind::kube_namespace, "prod"};
+    for (const char* key :
+         {"/registry/namespaces/prod", "/registry/secrets/prod/a.b",
+          "/registry/services/specs/prod/a", "/registry/services/endpoints/prod/a",
+          "/registry/example.com/widgets/prod/a"})
+        EXPECT_TRUE(selects(prod, key)) << key;
+    for (const char* key :
+         {"/registry/namespaces/prod-2", "/registry/secrets/prod-2/a", "/registry/secrets/dev/prod",
+          "/registry/minions/prod", "/registry/example.com/prod/a", "/other/secrets/prod/a",
+          "/registry/example.com/prod/dev/a", "/registry/services/specs/dev/prod"})
+        EXPECT_FALSE(selects(prod, key)) << key;
+}
+
+TEST_F(PartialRestore, CreatesWhatIsMissingAndKeepsWhatExists) {
+    for (const char* key : {"missing", "other", "same"})
+        save(key);
+    exists("other");
+    current.keys["same"] = {"saved"};
+    EXPECT_EQ(action("other"), KeyAction::keep);
+    EXPECT_EQ(action("same"), KeyAction::same);
+    EXPECT_EQ(order(), "missing ");
+}
+
+TEST_F(PartialRestore, OverwritesOnlyWhatThePlanHasSeen) {
+    options.overwrite = true;
+    for (const char* key : {"seen", "changed", "new"})
+        save(key);
+    exists("seen", 5, 10);
+    exists("changed", 5, 11);
+    exists("new", 11, 11);
+    EXPECT_EQ(action("changed"), KeyAction::keep_newer);
+    EXPECT_EQ(action("new"), KeyAction::keep_newer);
+    EXPECT_EQ(order(), "seen ");
+}
+
+TEST_F(PartialRestore, RecognizesAnObjectThatItHasRestoredBefore) {
+    save("a");
+    exists("a", 11, 12).uid = "a";
+    EXPECT_EQ(action("a"), KeyAction::keep);
+}
+
+TEST_F(PartialRestore, WritesAKeyWithALeaseOnlyWhileTheLeaseLasts) {
+    saved.selected["a"] = {"saved", 7};
+    EXPECT_EQ(action("a"), KeyAction::skip_lease_ended);
+    current.leases = {7};
+    EXPECT_EQ(action("a"), KeyAction::create);
+}
+
+TEST_F(PartialRestore, SkipsWhatKubernetesWouldDeleteAgain) {
+    save("deleted").is_terminating = true;
+    save("child", "deleted");
+    save("replaced");
+    exists("replaced").uid = "another";
+    save("orphan", "replaced");
+    save("stranger", "unknown");
+    EXPECT_EQ(action("deleted"), KeyAction::skip_terminating);
+    EXPECT_EQ(action("child"), KeyAction::skip_owner_gone);
+    EXPECT_EQ(action("orphan"), KeyAction::skip_owner_gone);
+    EXPECT_EQ(order(), "stranger ");
+}
+
+TEST_F(PartialRestore, GivesNoAddressToTwoServices) {
+    save("a").addresses = {"cluster IP 10.0.0.7", "node port 30080"};
+    exists("b").addresses = {"node port 30080"};
+    EXPECT_EQ(action("a"), KeyAction::skip_address_taken);
+}
+
+TEST_F(PartialRestore, NamesTheVolumeThatAClaimHasLost) {
+    save("claim").volume = "disk";
+    EXPECT_EQ(plan().steps.at("claim").other_key, "/registry/persistentvolumes/disk");
+    exists("/registry/persistentvolumes/disk");
+    EXPECT_EQ(plan().steps.at("claim").other_key, "");
+}
+
+TEST_F(PartialRestore, WritesNothingIntoATerminatingNamespace) {
+    options.overwrite = true;
+    save("/registry/secrets/prod/a");
+    exists("/registry/namespaces/prod").is_terminating = true;
+    EXPECT_EQ(plan().blocking_namespace, "prod");
+    EXPECT_EQ(order(), "");
+}
+
+TEST_F(PartialRestore, WritesOwnersFirstAndTheNamespaceLast) {
+    save("/registry/namespaces/prod");
+    save("/registry/secrets/prod/token");
+    save("/registry/serviceaccounts/prod/a");
+    save("web");
+    save("set", "web");
+    save("pod", "set");
+    EXPECT_EQ(order(),
+              "/registry/serviceaccounts/prod/a /registry/secrets/prod/token web set ... pod ... "
+              "/registry/namespaces/prod ");
+}
+
+TEST_F(PartialRestore, KeepsAnOwnerAndItsDependentsInOneTransactionIfTheyFit) {
+    save("a");
+    save("b");
+    save("b1", "b");
+    options.transaction_keys_max = 2;
+    EXPECT_EQ(order(), "a | b b1 ");
+    options.transaction_bytes_max = 1;
+    EXPECT_EQ(order(), "a | b | b1 ");
+}
+
+TEST_F(PartialRestore, WritesObjectsThatOwnEachOther) {
+    save("a", "b");
+    save("b", "a");
+    EXPECT_EQ(order(), "a b ");
+}
+
+}  // namespace
+}  // namespace quorate

@@ -1,0 +1,74 @@
+#include "tools/quorate/await_backup.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/revisions/kube_object.hpp"
+#include "tools/cli/exit.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span backup_delay_max = seconds(15);  // three times the usual delay
+constexpr Span history_read_time = seconds(2);
+
+// The newest revision of the member's cluster and epoch in the store. nullopt: it has none, or
+// cannot be read, which the restore itself will report.
+std::optional<Revision> stored_revision(store::ObjectStore& store,
+                                        const revisions::Origin& origin) {
+    const auto listed = revisions::list_snapshots(store);
+    if (!listed) return std::nullopt;
+    std::optional<Revision> newest;
+    for (const revisions::Manifest& snapshot : listed->snapshots) {
+        if (snapshot.origin.lineage != origin.lineage || snapshot.origin.epoch != origin.epoch)
+            continue;
+        const auto pieces = revisions::pieces_of(listed->objects, snapshot);
+        newest = std::max(newest.value_or(Revision{}),
+                          pieces.empty() ? snapshot.content.revision : pieces.back().last);
+    }
+    return newest;
+}
+
+// Whether the member's history after `stored` shows a deletion of this key, or under this prefix.
+// False also when that history has been compacted.
+bool is_deleted_after(etcd::Client& member, Revision stored, const std::string& key) {
+    const auto answer = member.changes(stored, history_read_time);
+    const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+    return changes != nullptr && std::ranges::any_of(*changes, [&](const etcd::Change& change) {
+               const bool matches = key.ends_with('/') ? change.key.starts_with(key)  //
+                                                       : change.key == key;
+               if (!matches || change.revision <= stored) return false;
+               const auto object =
+                   revisions::read_kube_object(revisions::user_value(change.record));
+               return change.deletes || (object && object->is_terminating);
+           });
+}
+
+}  // namespace
+
+void await_deletion_in_backup(Source& source, const ServingMember& member) {
+    const std::string key = source.moment.deleted_key;
+    if (key.empty() || !source.name.empty()) return;
+    const auto store = store::open_store(source.place);
+    if (!store) return;
+    const Revision served = member.client->status(seconds(10)).revision;
+    const Instant deadline = clock::since_boot() + backup_delay_max;
+    auto stored = stored_revision(**store, member.origin);
+    while (stored && *stored < served && clock::since_boot() < deadline) {
+        std::this_thread::sleep_for(std::chrono::seconds(1));  // a store sends no events
+        stored = stored_revision(**store, member.origin);
+    }
+    // The member's history says nothing about a cluster or a timeline that was chosen by name.
+    if (!stored || *stored >= served || !source.cluster.empty() || !source.timeline.empty()) return;
+    const std::string behind = source.place + ": ends at revision " +
+                               std::to_string(stored->value) + ", and the cluster is at " +
+                               std::to_string(served.value);
+    if (!is_deleted_after(*member.client, *stored, key))
+        return warn(behind + "; deletions in between are not considered");
+    warn(behind + "; " + key + " was deleted in between, so this is the newest saved state");
+    source.moment = {};
+}
+
+}  // namespace quorate::cli

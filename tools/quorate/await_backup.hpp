@@ -1,0 +1,15 @@
+// A continuous backup is a few seconds behind its cluster. A search for a deletion that has just
+// happened would find none, or an older one, so it first waits for the backup.
+#pragma once
+
+#include "tools/quorate/member.hpp"
+#include "tools/quorate/restored_volume.hpp"
+
+namespace quorate::cli {
+
+// If `source` asks for the state before a deletion, waits until its store has all that `member`
+// has now. If the store stays behind and the member's own history shows the deletion, the moment of
+// `source` becomes the store's newest state. Prints a warning whenever the store stays behind.
+void await_deletion_in_backup(Source& source, const ServingMember& member);
+
+}  // namespace quorate::cli

@@ -1,0 +1,383 @@
+#include "tools/quorate/partial_restore.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/base/sha256.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/revisions/kube_object.hpp"
+#include "adapters/revisions/partial_restore.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/agents.hpp"
+#include "tools/quorate/await_backup.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/render.hpp"
+#include "tools/quorate/restore_preview.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::array selection_kinds{KeySelection::Kind::key, KeySelection::Kind::prefix,
+                                     KeySelection::Kind::kube_namespace};
+
+const char* selection_option(KeySelection::Kind kind) {
+    switch (kind) {
+        case KeySelection::Kind::key:
+            return "--key";
+        case KeySelection::Kind::prefix:
+            return "--prefix";
+        case KeySelection::Kind::kube_namespace:
+            return "--kube-namespace";
+    }
+    return "";
+}
+
+std::string selection_text(const KeySelection& selection) {
+    return selection_option(selection.kind) + (" " + as_word(selection.name));
+}
+
+// A key is any bytes. Those that are not printable ASCII, and the backslash, become \xNN.
+std::string escaped_key(std::string_view key) {
+    std::string text;
+    for (const char byte : key)
+        text += byte >= ' ' && byte <= '~' && byte != '\\' ? std::string(1, byte)
+                                                           : "\\x" + hex_of({&byte, 1});
+    return text;
+}
+
+struct KeyStepWords {
+    const char* action;
+    std::string reason = {};
+};
+
+KeyStepWords words_of_step(const KeyStep& step) {
+    const std::string other = escaped_key(step.other_key);
+    const std::string lacks = other.empty() ? "" : "needs " + other + ", which does not exist";
+    switch (step.action) {
+        case KeyAction::create:
+            return {"create", lacks};
+        case KeyAction::overwrite:
+            return {"overwrite", lacks};
+        case KeyAction::same:
+            return {"same"};
+        case KeyAction::keep:
+            return {"keep", "exists with another value"};
+        case KeyAction::keep_newer:
+            return {"keep", "was written after the plan was made"};
+        case KeyAction::skip_lease_ended:
+            return {"skip", "its lease has ended"};
+        case KeyAction::skip_terminating:
+            return {"skip", "was already being deleted when it was saved"};
+        case KeyAction::skip_owner_gone:
+            return {"skip", "Kubernetes would delete it again: its owner " + other + " is gone"};
+        case KeyAction::skip_address_taken:
+            return {"skip", "its " + step.address + " now belongs to " + other};
+    }
+    return {""};
+}
+
+std::size_t count_of(const PartialRestorePlan& keys, KeyAction action) {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        keys.steps, [&](const auto& entry) { return entry.second.action == action; }));
+}
+
+std::string render_key_steps(const PartialRestorePlan& keys) {
+    std::string text;
+    for (const auto& [key, step] : keys.steps) {
+        if (step.action == KeyAction::same) continue;
+        const auto [action, reason] = words_of_step(step);
+        std::string line = action;
+        line.resize(std::string_view("overwrite  ").size(), ' ');
+        text += line + escaped_key(key) + (reason.empty() ? "" : "  (" + reason + ")") + "\n";
+    }
+    const std::size_t same = count_of(keys, KeyAction::same);
+    return same == 0 ? text : text + "already as in the backup: " + render_keys(same) + "\n";
+}
+
+// HASH-REVISION. It carries the revision of the plan because `kubectl quorate` keeps no plan.
+std::string partial_token(const PartialRestoreArguments& arguments, const SavedKeys& saved,
+                          const revisions::Origin& cluster, Revision planned_at) {
+    const std::string revision = std::to_string(planned_at.value);
+    Sha256 hash;
+    const auto add = [&](std::string_view part) {
+        hash.add(std::to_string(part.size()) + ":");
+        hash.add(part);
+    };
+    for (const std::string& part : {cluster.lineage.value, std::to_string(cluster.epoch.value),
+                                    revision, partial_restore_options(arguments)})
+        add(part);
+    for (const auto& [key, content] : saved.selected) {
+        add(key);
+        add(content.value);
+        add(std::to_string(content.lease));
+    }
+    return hex_of(hash.finish()).substr(0, 12) + "-" + revision;
+}
+
+// 0: it is not the token of a partial restore.
+Revision revision_in_token(std::string_view token) {
+    Revision revision;
+    if (const std::size_t dash = token.find('-'); dash != std::string_view::npos)
+        std::from_chars(token.data() + dash + 1, token.data() + token.size(), revision.value);
+    return revision;
+}
+
+// False for a file, and for the store of another tool: they hold one state only.
+bool has_history(const Source& source) {
+    constexpr std::string_view scheme = "file://";
+    std::error_code ignored;
+    if (fs::is_regular_file(
+            source.place.substr(source.place.starts_with(scheme) ? scheme.size() : 0), ignored))
+        return false;
+    const auto store = store::open_store(source.place);
+    if (!store) return true;
+    const auto listed = revisions::list_snapshots(**store);
+    return !listed || !listed->snapshots.empty();
+}
+
+struct FetchedKeys {
+    RestorePreview preview;
+    SavedKeys saved;
+};
+
+tl::expected<FetchedKeys, Exit> fetch_keys(const KeySelection& selection, const Source& source,
+                                           const fs::path& folder) {
+    auto preview = preview_restore(source, nullptr, folder);
+    if (!preview) return tl::unexpected(preview.error());
+    auto saved = revisions::read_saved_keys(folder / "snapshot.db", selection);
+    if (!saved) return tl::unexpected(fail(Exit::usage, saved.error()));
+    return FetchedKeys{std::move(*preview), std::move(*saved)};
+}
+
+Exit fail_in_cluster(const Failure& failure, const std::string& next_step) {
+    return fail(failure.kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
+                text_of(failure) + "; " + next_step);
+}
+
+Exit fail_while_terminating(const std::string& name) {
+    return fail(Exit::refused,
+                "namespace " + escaped_key(name) +
+                    " is still terminating, and Kubernetes would delete its objects again; try "
+                    "again when it is gone (kubectl describe namespace shows what it waits for)");
+}
+
+fs::path selection_file(const local::Layout& layout) {
+    return layout.cluster() / "restore-selection.json";
+}
+
+Result<void> write_selection(const local::Layout& layout,
+                             const PartialRestoreArguments& arguments) {
+    const nlohmann::json json = {
+        {selection_option(arguments.selection->kind), arguments.selection->name},
+        {"--overwrite", arguments.overwrite}};
+    return replace_file(selection_file(layout), json_lines(json) + "\n");
+}
+
+Result<PartialRestoreArguments> read_selection(const local::Layout& layout) {
+    const auto text = read_file(selection_file(layout));
+    if (!text) return tl::unexpected(text.error());
+    nlohmann::json json = json_in(text->value_or(""));
+    for (const KeySelection::Kind kind : selection_kinds)
+        if (json.is_object() && json[selection_option(kind)].is_string())
+            return PartialRestoreArguments{
+                KeySelection{kind, json[selection_option(kind)].get<std::string>()},
+                json["--overwrite"] == true};
+    return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
+}
+
+}  // namespace
+
+void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments) {
+    const auto add = [&](KeySelection::Kind kind, const std::string& what) {
+        const std::function<void(const std::string&)> take = [&arguments,
+                                                              kind](const std::string& name) {
+            arguments.selection = KeySelection{kind, name};
+        };
+        return verb.add_option(
+            selection_option(kind), take,
+            "restore only " + what + ", while the cluster runs; default: as before the deletion");
+    };
+    add(KeySelection::Kind::key, "this key");
+    add(KeySelection::Kind::prefix, "the keys with this prefix").excludes({"--key"});
+    add(KeySelection::Kind::kube_namespace, "this Kubernetes namespace and its objects")
+        .excludes({"--key", "--prefix"});
+    verb.add_flag("--overwrite", arguments.overwrite,
+                  "with one of these three: also replace keys that exist with another value");
+}
+
+Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments) {
+    const auto& selection = arguments.selection;
+    if (!selection && arguments.overwrite)
+        return refused("needs --key, --prefix or --kube-namespace", "--overwrite");
+    if (!selection) return {};
+    if (selection->name.empty()) return refused("needs a value", selection_option(selection->kind));
+    if (selection->kind == KeySelection::Kind::kube_namespace &&
+        selection->name.find('/') != std::string::npos)
+        return refused("needs the name of a namespace, such as prod", "--kube-namespace");
+    return {};
+}
+
+std::string partial_restore_options(const PartialRestoreArguments& arguments) {
+    if (!arguments.selection) return {};
+    return " " + selection_text(*arguments.selection) + (arguments.overwrite ? " --overwrite" : "");
+}
+
+tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
+    const PartialRestoreArguments& arguments, Source source, const ServingMember& member,
+    const fs::path& folder) {
+    const KeySelection& selection = *arguments.selection;
+    source.asker = backup_owner(member);
+    source.workplace = folder;
+    if (source.moment == revisions::Moment{} && source.name.empty() && has_history(source))
+        source.moment.deleted_key = selection.kind == KeySelection::Kind::kube_namespace
+                                        ? key_of_kube_namespace(selection.name)
+                                        : selection.name;
+    await_deletion_in_backup(source, member);
+    if (auto found = check_source(source); !found)
+        return tl::unexpected(fail(Exit::usage, found.error()));
+    const auto fetched = fetch_keys(selection, source, folder);
+    if (!fetched) return tl::unexpected(fetched.error());
+    const auto& [whole, saved] = *fetched;
+    if (saved.selected.empty())
+        return tl::unexpected(fail(Exit::usage, whole.plan.name + ": has no key for " +
+                                                    selection_text(selection) +
+                                                    "; check the name, or choose another moment"));
+    // Consent covers the values that are read next, and no later write.
+    const Revision planned_at = member.client->status(ask_deadline).revision;
+    if (planned_at == Revision{})
+        return tl::unexpected(
+            fail(Exit::unreachable, member.origin.member + " does not answer; try again"));
+    const auto current = revisions::read_current_keys(*member.client, saved);
+    if (!current) return tl::unexpected(fail_in_cluster(current.error(), "nothing was changed"));
+    PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}};
+    preview.keys = plan_partial_restore(saved, *current, {arguments.overwrite, planned_at});
+    if (!preview.keys.blocking_namespace.empty())
+        return tl::unexpected(fail_while_terminating(preview.keys.blocking_namespace));
+    if (!preview.keys.transactions.empty())
+        preview.plan.token = partial_token(arguments, saved, member.origin, planned_at);
+    for (const auto& [key, content] : saved.selected)
+        if (revisions::is_opaque_kube_value(content.value)) ++preview.opaque_values;
+    return preview;
+}
+
+Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
+                           const std::string& token, const ServingMember& member,
+                           const fs::path& folder) {
+    const auto fetched = fetch_keys(*arguments.selection, source, folder);
+    if (!fetched) return fetched.error();
+    const Revision planned_at = revision_in_token(token);
+    if (token != partial_token(arguments, fetched->saved, member.origin, planned_at))
+        return fail(Exit::refused,
+                    "the token does not match these options, the saved keys and the current "
+                    "cluster; plan the restore again");
+    const auto done =
+        revisions::restore_keys(*member.client, fetched->saved, {arguments.overwrite, planned_at});
+    if (!done)
+        return fail_in_cluster(done.error(),
+                               "some keys may have been restored; repeat this command to finish");
+    if (!done->blocking_namespace.empty()) return fail_while_terminating(done->blocking_namespace);
+    const std::size_t overwritten = count_of(*done, KeyAction::overwrite);
+    std::cout << render_key_steps(*done) << "restored "
+              << render_keys(count_of(*done, KeyAction::create) + overwritten) << " from "
+              << fetched->preview.plan.name << "\n";
+    if (overwritten > 0)
+        std::cout << "the overwritten values are those of revision " << planned_at.value << "\n";
+    std::cout << std::flush;
+    const std::size_t newer = count_of(*done, KeyAction::keep_newer);
+    if (newer == 0) return Exit::ok;
+    return fail(Exit::refused, "kept " + render_keys(newer) +
+                                   " that a client wrote after the plan was made; to replace what "
+                                   "it wrote, plan again with --overwrite");
+}
+
+std::string render(const PartialRestorePreview& preview, const std::string& apply) {
+    const PartialRestorePlan& keys = preview.keys;
+    const std::size_t writes =
+        count_of(keys, KeyAction::create) + count_of(keys, KeyAction::overwrite);
+    std::string text = "will restore " + render_keys(writes) + " from " + preview.plan.name +
+                       (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
+                       render_key_steps(keys);
+    if (!preview.other.value.empty())
+        text += "These keys are from another cluster, " + preview.other.value + ".\n";
+    if (count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite)
+        text += "To replace the keys that are kept, plan again with --overwrite.\n";
+    if (writes == 0) return text + "There is nothing to restore.\n";
+    if (preview.opaque_values > 0)
+        text += "Encrypted at rest: " + render_keys(preview.opaque_values) +
+                ". The API server needs the encryption key of that time, and Quorate cannot see "
+                "the owners of these objects.\n";
+    return text +
+           "The cluster keeps running, and no other key changes.\nTo restore them: " + apply + "\n";
+}
+
+nlohmann::json json_of(const PartialRestorePreview& preview) {
+    using nlohmann::json;
+    json keys = json::array();
+    for (const auto& [key, step] : preview.keys.steps) {
+        const auto [action, reason] = words_of_step(step);
+        keys.push_back({{"key", escaped_key(key)},
+                        {"action", action},
+                        {"reason", reason.empty() ? json() : json(reason)}});
+    }
+    const RestorePlan& plan = preview.plan;
+    const Revision revision = plan.source.moment.revision;
+    return {{"snapshot", plan.name},
+            {"revision", revision == Revision{} ? json() : json(revision.value)},
+            {"at_us", preview.at == Instant{} ? json() : json(preview.at.us)},
+            {"other_cluster", preview.other.value.empty() ? json() : json(preview.other.value)},
+            {"keys", keys},
+            {"token", plan.token.empty() ? json() : json(plan.token)}};
+}
+
+Exit plan_partial_restore_in(const local::Layout& layout, const PartialRestoreArguments& arguments,
+                             const Source& source, const ServingMember& member, bool as_json) {
+    // The plan of a whole restore that was interrupted is needed to finish or abort it.
+    if (const auto earlier = read_restore_plan(layout); earlier && earlier->epoch != Epoch{})
+        return fail(Exit::refused,
+                    "a restore of the whole cluster has begun; finish it, or run quorate restore "
+                    "abort" +
+                        in_dir(layout));
+    const Scratch scratch(scratch_path(layout.root(), "plan"));
+    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+    auto preview = preview_partial_restore(arguments, source, member, scratch.path());
+    if (!preview) return preview.error();
+    RestorePlan& plan = preview->plan;
+    // `apply` may run in another directory.
+    for (std::string* path : {&plan.source.place, &plan.source.private_key})
+        if (!path->empty() && present(*path)) *path = fs::absolute(*path);
+    if (!plan.token.empty()) {
+        auto written = write_selection(layout, arguments);
+        if (written) written = write_restore_plan(layout, plan);
+        if (!written) return fail(Exit::failed, written.error());
+    }
+    const std::string apply = "quorate restore apply --token " + plan.token + in_dir(layout);
+    std::cout << (as_json ? json_lines(json_of(*preview)) + "\n" : render(*preview, apply))
+              << std::flush;
+    return Exit::ok;
+}
+
+bool is_partial_restore(const RestorePlan& plan) {
+    return revision_in_token(plan.token) != Revision{};
+}
+
+Exit apply_partial_restore_in(const local::Layout& layout, const RestorePlan& plan) {
+    const auto arguments = read_selection(layout);
+    if (!arguments) return fail(Exit::usage, arguments.error());
+    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const auto member = leading_member(layout, cluster_status(layout));
+    if (!member) return fail(Exit::refused, member.error());
+    const Scratch scratch(scratch_path(layout.root(), "apply"));
+    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+    // The plan stays, so that the command can be repeated however far it came.
+    return apply_partial_restore(*arguments, plan.source, plan.token, *member, scratch.path());
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,63 @@
+// A partial restore: some keys return into the running cluster, and nothing stops. This is the part
+// of `restore plan` and `restore apply` that a machine and Kubernetes share.
+#pragma once
+
+#include <filesystem>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+
+#include "core/rules/partial_restore.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/member.hpp"
+#include "tools/quorate/restore_plan.hpp"
+
+namespace quorate::cli {
+
+struct PartialRestoreArguments {
+    std::optional<KeySelection> selection;  // nullopt: the whole cluster is restored
+    bool overwrite = false;
+    bool is_given() const { return selection || overwrite; }
+};
+
+// --key, --prefix, --kube-namespace and --overwrite.
+void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments);
+// Refused: the selection is empty or no valid name, or --overwrite stands alone.
+Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments);
+// The same as options of a command that a person is to type, each after a space.
+std::string partial_restore_options(const PartialRestoreArguments& arguments);
+
+struct PartialRestorePreview {
+    PartialRestoreArguments arguments;
+    // With the exact state of the source. Its token is empty if there is nothing to write. It binds
+    // the cluster, the selection, the saved values and the cluster's revision at the time.
+    RestorePlan plan;
+    Instant at;     // of the saved state, since the Unix epoch; 0: not known
+    Lineage other;  // the cluster that it was saved from, if that is not this one
+    PartialRestorePlan keys;
+    std::size_t opaque_values = 0;  // encrypted at rest
+};
+
+// These two print why they failed. `folder`: has room for one database.
+// Without a moment or a snapshot's name in `source`, takes the state before the last deletion of
+// the selected keys.
+tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
+    const PartialRestoreArguments& arguments, Source source, const ServingMember& member,
+    const std::filesystem::path& folder);
+// `source` and `token`: those of the preview. Prints what was written.
+Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
+                           const std::string& token, const ServingMember& member,
+                           const std::filesystem::path& folder);
+
+// `apply`: the command that carries out the plan.
+std::string render(const PartialRestorePreview& preview, const std::string& apply);
+nlohmann::json json_of(const PartialRestorePreview& preview);
+
+// On a machine, where `apply` is given only the token: the plan is kept in the cluster's directory.
+Exit plan_partial_restore_in(const local::Layout& layout, const PartialRestoreArguments& arguments,
+                             const Source& source, const ServingMember& member, bool as_json);
+bool is_partial_restore(const RestorePlan& plan);
+Exit apply_partial_restore_in(const local::Layout& layout, const RestorePlan& plan);
+
+}  // namespace quorate::cli
