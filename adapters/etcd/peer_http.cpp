@@ -19,7 +19,7 @@ std::string cluster_line(ClusterId id) {
 }
 
 ClusterId cluster_of(const http::Response& response) {
-    const std::string& text = response.header;
+    const std::string text = response.header(cluster_header);
     ClusterId id;
     std::from_chars(text.data(), text.data() + text.size(), id.value, 16);
     return id;
@@ -33,7 +33,6 @@ Answer<PeerReply> peer_get(const Url& url, const std::optional<Tls>& tls,
     sent.headers = {"Content-Type: application/json"};
     if (request.cluster_id.value != 0) sent.headers.push_back(cluster_line(request.cluster_id));
     sent.body = request.body;
-    sent.wanted = cluster_header;
     if (url.tls) sent.tls = http::ClientFiles{tls->ca, tls->cert, tls->key};
     auto response = http::fetch(sent, deadline);
     if (response)

@@ -9,7 +9,14 @@
 namespace quorate::http {
 namespace {
 
-constexpr std::size_t body_max = std::size_t{1} << 20;  // a status is a few KiB
+constexpr std::size_t headers_max = 256;  // in one answer; further ones are ignored
+
+std::string in_lower_case(std::string_view name) {
+    std::string lower;
+    for (const char c : name)
+        lower += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return lower;
+}
 
 struct Freed {
     void operator()(curl_slist* list) const { curl_slist_free_all(list); }
@@ -32,13 +39,18 @@ struct Receiving {
     CURL* handle;
     const Request& request;
     std::string& body;
+    std::uint64_t unwanted;  // bytes still to drop if the server has ignored the range
 };
 
 // Any number but `size` ends the transfer.
 std::size_t receive(char* data, std::size_t, std::size_t size, void* by) {
-    const auto& [handle, request, body] = *static_cast<Receiving*>(by);
-    if (request.take && status_of(handle) / 100 == 2) return request.take({data, size}) ? size : 0;
-    if (body.size() + size > body_max) return 0;
+    auto& [handle, request, body, unwanted] = *static_cast<Receiving*>(by);
+    if (const long status = status_of(handle); request.take && status / 100 == 2) {
+        const std::size_t dropped = status == 206 ? 0 : std::min<std::uint64_t>(unwanted, size);
+        unwanted -= dropped;
+        return dropped == size || request.take({data + dropped, size - dropped}) ? size : 0;
+    }
+    if (body.size() + size > request.body_max) return 0;
     body.append(data, size);
     return size;
 }
@@ -88,13 +100,19 @@ void limit(CURL* handle, const Request& request, Span deadline) {
     curl_easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, std::max(ms / 1000, 1L));
 }
 
-std::string why(CURLcode code, const char* details) {
+std::string why(CURLcode code, const char* details, const Request& request) {
     if (code == CURLE_OPERATION_TIMEDOUT) return "the request timed out";
-    if (code == CURLE_WRITE_ERROR) return "the response is larger than 1 MiB";
+    if (code == CURLE_WRITE_ERROR)
+        return "the response is larger than " + std::to_string(request.body_max >> 20) + " MiB";
     return *details != '\0' ? details : curl_easy_strerror(code);
 }
 
 }  // namespace
+
+std::string Response::header(std::string_view name) const {
+    const auto found = headers.find(in_lower_case(name));
+    return found == headers.end() ? "" : found->second;
+}
 
 void Client::Closed::operator()(void* handle) const { curl_easy_cleanup(handle); }
 
@@ -120,6 +138,8 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     }
     curl_easy_setopt(raw, CURLOPT_CUSTOMREQUEST, request.method.c_str());
     if (request.method == "HEAD") curl_easy_setopt(raw, CURLOPT_NOBODY, 1L);
+    if (request.offset > 0)
+        curl_easy_setopt(raw, CURLOPT_RANGE, (std::to_string(request.offset) + "-").c_str());
     if (!request.socket.empty())
         curl_easy_setopt(raw, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
     if (request.tls) identify(raw, *request.tls);
@@ -132,19 +152,22 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     curl_easy_setopt(raw, CURLOPT_DNS_CACHE_TIMEOUT, 0L);  // a pod comes back with another address
     limit(raw, request, deadline);
     curl_easy_setopt(raw, CURLOPT_ERRORBUFFER, details);
-    Receiving receiving{raw, request, response.body};
+    Receiving receiving{raw, request, response.body, request.offset};
     curl_easy_setopt(raw, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(raw, CURLOPT_WRITEDATA, &receiving);
     if (const CURLcode code = curl_easy_perform(raw); code != CURLE_OK) {
         curl_off_t connected = 0;  // when, in microseconds; 0: never
         curl_easy_getinfo(raw, CURLINFO_PRETRANSFER_TIME_T, &connected);
-        if (connected == 0) return unavailable(why(code, details), request.url);
-        return unknown(why(code, details), request.url);
+        if (connected == 0) return unavailable(why(code, details, request), request.url);
+        return unknown(why(code, details, request), request.url);
     }
     response.status = static_cast<unsigned>(status_of(raw));
     curl_header* header = nullptr;
-    if (curl_easy_header(raw, request.wanted.c_str(), 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
-        response.header = header->value;
+    for (std::size_t count = 0; count < headers_max; ++count) {
+        header = curl_easy_nextheader(raw, CURLH_HEADER, -1, header);
+        if (header == nullptr) break;
+        response.headers.emplace(in_lower_case(header->name), header->value);
+    }
     return response;
 }
 

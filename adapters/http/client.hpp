@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,7 +37,6 @@ struct Request {
     std::vector<std::string> headers = {};  // "Name: value"
     std::string body = {};                  // a GET may have one
     std::optional<ClientFiles> tls = {};    // for https
-    std::string wanted = {};                // name of the header to return in Response::header
     std::string method = "GET";
     std::filesystem::path socket = {};  // connects to this unix socket, whatever the URL says
     // For https instead of `tls`: sets the own certificate and the trusted ones.
@@ -47,12 +47,19 @@ struct Request {
     // Takes the body of a successful answer, of any size; false ends the transfer. The deadline is
     // then for each pause, not for the whole answer.
     std::function<bool(std::string_view)> take = {};
+    // For `take`: asks for the body from this byte on. If the server sends all of it, the bytes
+    // before are dropped.
+    std::uint64_t offset = 0;
+    std::size_t body_max = std::size_t{1} << 20;  // bytes of Response::body
 };
 
 struct Response {
     unsigned status = 0;
     std::string body;
-    std::string header;  // empty: the server did not send it
+    std::map<std::string, std::string> headers;  // by name in lower case
+
+    // `name`: in any case. Empty: the server did not send it.
+    std::string header(std::string_view name) const;
 };
 
 // Sends requests one after the other, from any thread. If the server keeps the connection open, the
@@ -62,7 +69,7 @@ class Client {
     Client();
 
     // Unavailable: the request reached no server. Unknown: it may have reached one, and there is no
-    // answer. A body of more than 1 MiB counts as no answer.
+    // answer. A body of more than `body_max` counts as no answer.
     Result<Response> fetch(const Request& request, Span deadline);
 
   private:

@@ -23,7 +23,7 @@ constexpr Span patience = hours(24 * 14);  // with a store that lacks a snapshot
 
 Result<void> ignore(std::string_view) { return {}; }
 
-// A store may also refuse to read because a key has expired.
+// Before changes are held back or deleted, the list has to confirm that the object is missing.
 Result<bool> has(store::ObjectStore& store, const std::string& name) {
     const auto read = store.read(name, ignore);
     if (read) return true;

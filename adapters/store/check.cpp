@@ -77,7 +77,8 @@ class Findings {
 }  // namespace
 
 Result<void> check_store(ObjectStore& store, StoreUse use) {
-    constexpr const char* no_read = "restores would fail, because objects cannot be read";
+    constexpr const char* no_read =
+        "restores and continuous backups would fail, because objects cannot be read";
     constexpr const char* no_parts = "backups would fail, because large objects cannot be written";
     constexpr const char* no_delete =
         "prune and --keep would fail, because objects cannot be deleted";
@@ -90,14 +91,12 @@ Result<void> check_store(ObjectStore& store, StoreUse use) {
     if (!findings.passes("backups would fail, because objects cannot be written",
                          write(store, small)))
         return findings.result();
-    bool readable = false;
-    if (everything) {
-        findings.passes("restores would fail, because objects cannot be listed",
-                        find_in_list(store, small));
-        readable = findings.passes(no_read, compare(store, small, 0)) &&
-                   findings.passes("restores could fail, because a download cannot be resumed",
-                                   compare(store, small, small.size / 2));
-    }
+    findings.passes("restores and continuous backups would fail, because objects cannot be listed",
+                    find_in_list(store, small));
+    const bool readable =
+        findings.passes(no_read, compare(store, small, 0)) &&
+        findings.passes("restores could fail, because a download cannot be resumed",
+                        compare(store, small, small.size / 2));
     if (const auto removed = store.remove(small.name); !removed) {
         if (everything) findings.passes(no_delete, removed);
         // A finished large object would stay for ever, so this upload is abandoned.

@@ -7,8 +7,8 @@
 namespace quorate::store {
 
 enum class StoreUse {
-    writing,     // backups only; a key that may neither read nor delete is enough
-    everything,  // also restores and retention
+    continuous_backup,  // writing, and listing and reading to find its snapshot
+    everything,         // also deletion, for retention
 };
 
 // Writes a small object and one of several parts, both named quorate-check-*; lists them, reads

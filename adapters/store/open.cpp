@@ -1,8 +1,25 @@
+#include <algorithm>
+
 #include "adapters/base/url.hpp"
 #include "adapters/store/places.hpp"
 #include "adapters/store/remote.hpp"
 
 namespace quorate::store {
+
+tl::unexpected<Failure> endless_listing(const std::string& url) {
+    return refused(
+        "the list of objects does not end; check the server, and give backups a folder of their "
+        "own",
+        url);
+}
+
+std::vector<Object> sorted_by_name(std::vector<Object> objects) {
+    std::sort(objects.begin(), objects.end(),
+              [](const Object& a, const Object& b) { return a.name < b.name; });
+    const auto same = [](const Object& a, const Object& b) { return a.name == b.name; };
+    objects.erase(std::unique(objects.begin(), objects.end(), same), objects.end());
+    return objects;
+}
 
 bool is_url(std::string_view place) {
     return place.find("://") != std::string_view::npos || place.starts_with(through_rclone);
@@ -22,9 +39,10 @@ Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
     if (url.starts_with(in_pod)) return open_in_pod(url);
     if (url.starts_with("s3://")) return open_s3(url);
     if (url.starts_with("oci://")) return open_registry(url);
+    if (url.starts_with(through_rclone)) return open_rclone(url);
     return refused(
-        "is not a snapshot store; use file:///path, s3://bucket/prefix, oci://registry/repository "
-        "or, in a pod, container:///path",
+        "is not a snapshot store; use file:///path, s3://bucket/prefix, oci://registry/repository, "
+        "rclone:REMOTE:path or, in a pod, container:///path",
         url);
 }
 

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -38,7 +39,8 @@ struct Channel {
 }  // namespace
 
 struct ProgramFilter::Parts {
-    Result<void> spawn(const std::vector<std::string>& command) {
+    Result<void> spawn(const std::vector<std::string>& command,
+                       const std::vector<std::string>& environment) {
         program = command.front();
         if (!input.open() || !output.open() || !errors.open())
             return failed("create a communication channel", errno, program);
@@ -46,13 +48,23 @@ struct ProgramFilter::Parts {
         for (const std::string& word : command)
             arguments.push_back(const_cast<char*>(word.c_str()));  // posix_spawn wants it so
         arguments.push_back(nullptr);
+        std::vector<char*> variables;
+        for (const std::string& variable : environment)
+            variables.push_back(const_cast<char*>(variable.c_str()));
+        for (char** own = environ; *own != nullptr; ++own) {
+            const std::string_view name(*own, std::strcspn(*own, "=") + 1);
+            if (std::none_of(environment.begin(), environment.end(),
+                             [&](const std::string& other) { return other.starts_with(name); }))
+                variables.push_back(*own);
+        }
+        variables.push_back(nullptr);
         posix_spawn_file_actions_t actions;
         ::posix_spawn_file_actions_init(&actions);
         ::posix_spawn_file_actions_adddup2(&actions, input.programs->get(), STDIN_FILENO);
         ::posix_spawn_file_actions_adddup2(&actions, output.programs->get(), STDOUT_FILENO);
         ::posix_spawn_file_actions_adddup2(&actions, errors.programs->get(), STDERR_FILENO);
-        const int error =
-            ::posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments.data(), environ);
+        const int error = ::posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments.data(),
+                                         variables.data());
         ::posix_spawn_file_actions_destroy(&actions);
         if (error != 0) {
             pid = 0;
@@ -124,7 +136,8 @@ struct ProgramFilter::Parts {
         while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
         }
         pid = 0;
-        if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+        exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+        if (exit_code == 0) return {};
         return refused(first_line(), program);
     }
 
@@ -143,6 +156,7 @@ struct ProgramFilter::Parts {
     std::string program;
     Sink to;
     pid_t pid = 0;  // 0: it has ended
+    std::optional<int> exit_code;
     Channel input;
     Channel output;
     Channel errors;
@@ -153,15 +167,26 @@ struct ProgramFilter::Parts {
 ProgramFilter::ProgramFilter(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 ProgramFilter::~ProgramFilter() = default;
 
-Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start(const std::vector<std::string>& command,
-                                                            Sink to) {
+Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start(
+    const std::vector<std::string>& command, Sink to, const std::vector<std::string>& environment) {
     auto parts = std::make_unique<Parts>();
     parts->to = std::move(to);
-    if (auto spawned = parts->spawn(command); !spawned) return tl::unexpected(spawned.error());
+    if (auto spawned = parts->spawn(command, environment); !spawned)
+        return tl::unexpected(spawned.error());
     return std::unique_ptr<ProgramFilter>(new ProgramFilter(std::move(parts)));
 }
 
 Result<void> ProgramFilter::write(std::string_view bytes) { return parts_->turn(bytes, false); }
+
+std::optional<int> ProgramFilter::exit_code() const { return parts_->exit_code; }
+
+std::string ProgramFilter::last_words() const {
+    const std::string& all = parts_->complaint;
+    std::size_t begin = 0;
+    for (std::size_t at = 1; at < all.size(); ++at)
+        if (all[at - 1] == '\n' && all[at] > ' ') begin = at;
+    return all.substr(begin);
+}
 
 Result<void> ProgramFilter::finish() {
     parts_->input.own.reset();

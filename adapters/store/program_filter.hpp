@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,13 +14,21 @@ namespace quorate::store {
 class ProgramFilter {
   public:
     // `command`: the program, looked for in PATH, and its arguments. Refused: it cannot be started.
-    static Result<std::unique_ptr<ProgramFilter>> start(const std::vector<std::string>& command,
-                                                        Sink to);
+    // `environment`: NAME=VALUE for each variable that differs from this process's.
+    static Result<std::unique_ptr<ProgramFilter>> start(
+        const std::vector<std::string>& command, Sink to,
+        const std::vector<std::string>& environment = {});
     ~ProgramFilter();  // ends the program
 
     Result<void> write(std::string_view bytes);
-    // Refused: the program failed; the message has its last line.
+    // Refused: the program failed; the message has its first line of errors.
     Result<void> finish();
+
+    // 128 + the signal if one ended the program. nullopt: its end has not been awaited.
+    std::optional<int> exit_code() const;
+    // The last line that is not indented among those that it wrote to standard error, with the
+    // lines that follow it.
+    std::string last_words() const;
 
   private:
     struct Parts;

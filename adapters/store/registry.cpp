@@ -1,21 +1,20 @@
 // Objects in a repository of a container registry (OCI Distribution Specification 1.1): each is an
 // artifact with one layer, whose tag is the name of the object.
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
-#include "adapters/store/patient_client.hpp"
+#include "adapters/base/url.hpp"
 #include "adapters/store/places.hpp"
-#include "adapters/store/registry_access.hpp"
+#include "adapters/store/registry_repository.hpp"
 
 namespace quorate::store {
 namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t part_size = std::size_t{8} << 20;
-constexpr const char* manifest_type = "application/vnd.oci.image.manifest.v1+json";
 constexpr const char* artifact_type = "application/vnd.quorate.backup.v1";
 constexpr const char* empty_type = "application/vnd.oci.empty.v1+json";
 constexpr const char* empty_config = "{}";
@@ -26,132 +25,9 @@ std::string digest_of(std::string_view bytes) {
     return "sha256:" + hex_of(hash.finish());
 }
 
-Json json_of(const http::Response& answer) {
-    Json json = Json::parse(answer.body, nullptr, false);
-    return json.is_object() ? json : Json::object();
+std::string manifest_address(const Repository& repository, const std::string& reference) {
+    return repository.address_of("manifests/" + percent_encoded(reference, ":"));
 }
-
-// The value of a parameter in `Bearer realm="https://...",service="..."`; empty: there is none.
-std::string parameter(const std::string& challenge, const std::string& name) {
-    const std::size_t at = challenge.find(name + "=\"");
-    if (at == std::string::npos) return "";
-    const std::size_t from = at + name.size() + 2;
-    return challenge.substr(from, challenge.find('"', from) - from);
-}
-
-struct Call {
-    std::string method;
-    std::string path;  // below the repository, or a whole URL
-    std::string body = "";
-    std::string type = "application/octet-stream";  // of the body
-    std::string wanted = "";                        // the header to return
-    std::string range = "";
-};
-
-class Repository {
-  public:
-    Repository(RegistryAccess access, std::string name)
-        : access_(std::move(access)), name_(std::move(name)) {}
-
-    Result<http::Response> ask(const Call& call) {
-        if (!logged_in_)
-            if (auto logged_in = log_in(); !logged_in) return tl::unexpected(logged_in.error());
-        auto answer = client_.ask(request(call));
-        if (!answer || answer->status != 401) return answer;
-        // The token has expired.
-        if (auto logged_in = log_in(); !logged_in) return tl::unexpected(logged_in.error());
-        return client_.ask(request(call));
-    }
-
-    Result<http::Response> read(const std::string& digest, const Sink& to) {
-        const Call call{.method = "GET", .path = "blobs/" + digest, .wanted = "Location"};
-        auto answer = client_.read(request(call), to);
-        if (!answer || answer->status / 100 != 3) return answer;
-        // Large registries keep the data elsewhere, where their token is not valid.
-        http::Request elsewhere = request(call);
-        elsewhere.url = answer->header;
-        elsewhere.headers.clear();
-        return client_.read(elsewhere, to);
-    }
-
-    tl::unexpected<Failure> refusal(const std::string& object, const http::Response& answer) const {
-        const Json errors = json_of(answer).value("errors", Json::array());
-        const Json first = errors.empty() ? Json::object() : errors.front();
-        const std::string code = first.value("code", "");
-        const std::string what =
-            "returned HTTP " + std::to_string(answer.status) +
-            (code.empty() ? "" : " " + code + ": " + first.value("message", ""));
-        if (answer.status == 401 || answer.status == 403)
-            return refused(what + "; log in with docker login, and check this user's permissions",
-                           place(object));
-        if (answer.status == 405)
-            return refused(
-                what + "; the registry does not allow this operation (deletion may be disabled)",
-                place(object));
-        return answer.status >= 500 ? unavailable(what, place(object))
-                                    : refused(what, place(object));
-    }
-
-    std::string place(const std::string& object) const {
-        return "oci://" + access_.server.substr(access_.server.find("://") + 3) + "/" + name_ +
-               (object.empty() ? "" : ":" + object);
-    }
-
-  private:
-    // GET /v2/ says how to log in.
-    Result<void> log_in() {
-        http::Request first;
-        first.url = access_.server + "/v2/";
-        first.wanted = "Www-Authenticate";
-        first.ca = access_.ca;
-        first.through_proxy = true;
-        const auto answer = client_.ask(first);
-        if (!answer) return tl::unexpected(answer.error());
-        authorization_ = access_.login.empty() ? "" : basic();
-        logged_in_ = true;
-        if (!answer->header.starts_with("Bearer ")) return {};
-        http::Request token = first;
-        token.url = parameter(answer->header, "realm") +
-                    "?service=" + parameter(answer->header, "service") +
-                    "&scope=repository:" + name_ + ":pull,push,delete";
-        if (!access_.login.empty()) token.headers.push_back(basic());
-        const auto given = client_.ask(token);
-        if (!given) return tl::unexpected(given.error());
-        if (given->status != 200) return refusal("", *given);
-        const Json json = json_of(*given);
-        authorization_ =
-            "Authorization: Bearer " + json.value("token", json.value("access_token", ""));
-        return {};
-    }
-
-    std::string basic() const { return "Authorization: Basic " + access_.login; }
-
-    http::Request request(const Call& call) const {
-        http::Request request;
-        request.method = call.method;
-        request.url = call.path.starts_with("http") ? call.path
-                      : call.path.starts_with("/")
-                          ? access_.server + call.path
-                          : access_.server + "/v2/" + name_ + "/" + call.path;
-        request.headers = {std::string("Accept: ") + manifest_type, "Expect:"};
-        if (!authorization_.empty()) request.headers.push_back(authorization_);
-        if (!call.body.empty()) request.headers.push_back("Content-Type: " + call.type);
-        if (call.body.empty() && call.method != "GET" && call.method != "HEAD")
-            request.headers.emplace_back("Content-Length: 0");
-        if (!call.range.empty()) request.headers.push_back("Content-Range: " + call.range);
-        request.body = call.body;
-        request.wanted = call.wanted;
-        request.ca = access_.ca;
-        request.through_proxy = true;
-        return request;
-    }
-
-    RegistryAccess access_;
-    std::string name_;
-    bool logged_in_ = false;
-    std::string authorization_;  // a header; empty: the registry is open to everyone
-    PatientClient client_{access_.server, "check the registry name and the network"};
-};
 
 // One blob, in parts when it is large.
 class Blob {
@@ -164,13 +40,8 @@ class Blob {
         if (auto begun = begin(); !begun) return begun;
         const std::string range =
             std::to_string(size_) + "-" + std::to_string(size_ + part.size() - 1);
-        const auto answer = repository_.ask({.method = "PATCH",
-                                             .path = location_,
-                                             .body = part,
-                                             .wanted = "Location",
-                                             .range = range});
         size_ += part.size();
-        return done(answer);
+        return step({.method = "PATCH", .url = location_, .body = part, .range = range});
     }
 
     // `last`: may be the only part.
@@ -178,22 +49,22 @@ class Blob {
         if (auto begun = begin(); !begun) return begun;
         size_ += last.size();
         const char* joint = location_.find('?') == std::string::npos ? "?" : "&";
-        return done(repository_.ask({.method = "PUT",
-                                     .path = location_ + joint + "digest=" + digest,
-                                     .body = last,
-                                     .wanted = "Location"}));
+        return step({"PUT", location_ + joint + "digest=" + digest, last});
     }
 
   private:
     Result<void> begin() {
         if (!location_.empty()) return {};
-        return done(
-            repository_.ask({.method = "POST", .path = "blobs/uploads/", .wanted = "Location"}));
+        return step({"POST", repository_.address_of("blobs/uploads/")});
     }
-    Result<void> done(const Result<http::Response>& answer) {
+    Result<void> step(const RegistryCall& call) {
+        const auto answer = repository_.send(call);
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.refusal("", *answer);
-        location_ = answer->header;
+        if (answer->status / 100 != 2) return repository_.failure_of("", *answer);
+        if (call.method == "PUT") return {};
+        auto next = repository_.next_address(call.url, answer->header("location"));
+        if (!next) return tl::unexpected(next.error());
+        location_ = std::move(*next);
         return {};
     }
 
@@ -210,10 +81,10 @@ class ArtifactUpload final : public Upload {
     Result<void> write(std::string_view bytes) override {
         hash_.add(bytes);
         while (!bytes.empty()) {
-            const std::size_t taken = std::min(bytes.size(), part_size - part_.size());
+            const std::size_t taken = std::min(bytes.size(), upload_part_size - part_.size());
             part_ += bytes.substr(0, taken);
             bytes.remove_prefix(taken);
-            if (part_.size() < part_size) continue;
+            if (part_.size() < upload_part_size) continue;
             if (auto sent = blob_.send(part_); !sent) return sent;
             part_.clear();
         }
@@ -236,12 +107,10 @@ class ArtifactUpload final : public Upload {
                            {"digest", digest},
                            {"size", blob_.size()},
                            {"annotations", {{"org.opencontainers.image.title", name_}}}}})}};
-        const auto answer = repository_.ask({.method = "PUT",
-                                             .path = "manifests/" + name_,
-                                             .body = manifest.dump(),
-                                             .type = manifest_type});
+        const auto answer = repository_.send(
+            {"PUT", manifest_address(repository_, name_), manifest.dump(), manifest_type});
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.refusal(name_, *answer);
+        if (answer->status / 100 != 2) return repository_.failure_of(name_, *answer);
         return {};
     }
 
@@ -253,56 +122,53 @@ class ArtifactUpload final : public Upload {
     std::string part_;
 };
 
-struct Layer {
-    std::string digest;
-    std::uint64_t size = 0;
-};
-
 class Registry final : public ObjectStore {
   public:
     Registry(RegistryAccess access, std::string name)
         : repository_(std::move(access), std::move(name)) {}
 
     Result<std::vector<Object>> objects() override {
+        const auto names = tags();
+        if (!names) return tl::unexpected(names.error());
         std::vector<Object> all;
-        for (std::string page = "tags/list?n=1000"; !page.empty();) {
-            const auto answer = repository_.ask({.method = "GET", .path = page, .wanted = "Link"});
-            if (!answer) return tl::unexpected(answer.error());
-            if (answer->status == 404) return all;  // nothing was ever written there
-            if (answer->status != 200) return repository_.refusal("", *answer);
-            const Json tags = json_of(*answer).value("tags", Json());
-            for (const Json& tag : tags.is_array() ? tags : Json::array()) {
-                const auto name = tag.get<std::string>();
-                const auto manifest =
-                    repository_.ask({.method = "GET", .path = "manifests/" + name});
-                if (!manifest) return tl::unexpected(manifest.error());
-                if (manifest->status == 404) continue;  // deleted meanwhile
-                if (manifest->status != 200) return repository_.refusal(name, *manifest);
-                all.push_back({name, layer_in(*manifest).size});
-            }
-            // <URL>; rel="next"
-            const std::string& link = answer->header;
-            page = link.starts_with('<') ? link.substr(1, link.find('>') - 1) : "";
+        for (const std::string& name : *names) {
+            const auto manifest = repository_.send({"GET", manifest_address(repository_, name)});
+            if (!manifest) return tl::unexpected(manifest.error());
+            if (manifest->status == 404) continue;  // deleted meanwhile
+            if (manifest->status != 200) return repository_.failure_of(name, *manifest);
+            // Of an image, which is no object of ours, this is the size of the first layer.
+            const std::int64_t size = number_field(parse_json(manifest->body), "/layers/0/size");
+            all.push_back({name, static_cast<std::uint64_t>(std::max<std::int64_t>(size, 0))});
         }
-        std::sort(all.begin(), all.end(),
-                  [](const Object& a, const Object& b) { return a.name < b.name; });
-        return all;
+        return sorted_by_name(std::move(all));
     }
 
     Result<void> read(const std::string& name, const Sink& to) override {
+        return read_from(name, 0, to);
+    }
+
+    Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
         const auto manifest = manifest_of(name);
         if (!manifest) return tl::unexpected(manifest.error());
-        const auto answer = repository_.read(layer_in(*manifest).digest, to);
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.refusal(name, *answer);
-        return {};
+        const std::string digest = text_field(parse_json(manifest->body), "/layers/0/digest");
+        if (digest.empty())
+            return refused("has no layer, so Quorate did not write it; delete this tag",
+                           repository_.url_of(name));
+        Download download{to, offset};
+        const auto answer = repository_.send(
+            {"GET", repository_.address_of("blobs/" + percent_encoded(digest, ":"))}, &download);
+        if (!answer) return download.failure(answer.error());
+        if (answer->status / 100 == 2) return {};
+        const auto failure = repository_.failure_of(name, *answer);
+        return answer->status == 404 ? failure : download.failure(failure.value());
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
-        const auto answer = repository_.ask({.method = "HEAD", .path = "manifests/" + name});
+        // This is no HEAD, because the answer to that could not name the cause of an error.
+        const auto answer = repository_.send({"GET", manifest_address(repository_, name)});
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("already exists", repository_.place(name));
-        if (answer->status != 404) return repository_.refusal(name, *answer);
+        if (answer->status == 200) return refused("already exists", repository_.url_of(name));
+        if (answer->status != 404) return repository_.failure_of(name, *answer);
         return std::make_unique<ArtifactUpload>(repository_, name);
     }
 
@@ -311,25 +177,50 @@ class Registry final : public ObjectStore {
         const auto manifest = manifest_of(name);
         if (!manifest) return tl::unexpected(manifest.error());
         const auto answer =
-            repository_.ask({.method = "DELETE", .path = "manifests/" + digest_of(manifest->body)});
+            repository_.send({"DELETE", manifest_address(repository_, digest_of(manifest->body))});
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.refusal(name, *answer);
+        if (answer->status / 100 != 2) return repository_.failure_of(name, *answer);
         return {};
     }
 
   private:
-    Result<http::Response> manifest_of(const std::string& name) {
-        auto answer = repository_.ask({.method = "GET", .path = "manifests/" + name});
-        if (answer && answer->status == 404)
-            return refused("the object does not exist", repository_.place(name));
-        if (answer && answer->status != 200) return repository_.refusal(name, *answer);
-        return answer;
+    Result<std::vector<std::string>> tags() {
+        const auto no_list = refused(
+            "the answer is not a list of tags; check that the URL names a container registry",
+            repository_.url_of(""));
+        std::vector<std::string> all;
+        std::string page = repository_.address_of("tags/list?n=1000");
+        for (std::size_t pages = 0; pages < listing_pages_max && all.size() < objects_max;
+             ++pages) {
+            const auto answer = repository_.send({"GET", page});
+            if (!answer) return tl::unexpected(answer.error());
+            if (answer->status == 404 && pages == 0) return all;  // nothing was ever written there
+            if (answer->status != 200) return repository_.failure_of("", *answer);
+            const Json json = parse_json(answer->body);
+            const Json& listed = field(json, "/tags");  // null after the last one was deleted
+            if (!json.is_object() || !(listed.is_array() || listed.is_null())) return no_list;
+            for (const Json& tag : listed) {
+                if (!tag.is_string()) return no_list;
+                all.push_back(tag.get<std::string>());
+            }
+            const std::string link = answer->header("link");  // <URL>; rel="next"
+            if (!link.starts_with('<')) return all;
+            const auto next = repository_.next_address(page, link.substr(1, link.find('>') - 1));
+            if (!next) return tl::unexpected(next.error());
+            if (*next == page) break;
+            page = *next;
+        }
+        return endless_listing(repository_.url_of(""));
     }
-    // Of an image, which is no object of ours, it is the first one.
-    static Layer layer_in(const http::Response& manifest) {
-        const Json layers = json_of(manifest).value("layers", Json::array());
-        if (!layers.is_array() || layers.empty()) return {};
-        return {layers.front().value("digest", ""), layers.front().value("size", std::uint64_t{0})};
+
+    Result<http::Response> manifest_of(const std::string& name) {
+        auto answer = repository_.send({"GET", manifest_address(repository_, name)});
+        if (answer && answer->status == 404)
+            return refused("the object does not exist", repository_.url_of(name));
+        if (answer && answer->status == 200) return answer;
+        const Failure cause =
+            answer ? repository_.failure_of(name, *answer).value() : answer.error();
+        return unavailable(cause.what, cause.where);
     }
 
     Repository repository_;

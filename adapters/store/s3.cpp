@@ -1,253 +1,215 @@
 // Objects in a bucket of S3, or of any server that speaks its protocol.
 #include <algorithm>
-#include <boost/property_tree/ptree.hpp>
-#include <boost/property_tree/xml_parser.hpp>
-#include <sstream>
+#include <charconv>
+#include <tuple>
 #include <utility>
 
-#include "adapters/base/sha256.hpp"
-#include "adapters/store/patient_client.hpp"
+#include "adapters/base/url.hpp"
 #include "adapters/store/places.hpp"
-#include "adapters/store/s3_access.hpp"
+#include "adapters/store/s3_bucket.hpp"
+#include "adapters/store/s3_error.hpp"
+#include "adapters/store/xml.hpp"
 
 namespace quorate::store {
 namespace {
 
-using Xml = boost::property_tree::ptree;
+constexpr const char* may_put = "s3:PutObject";
+constexpr const char* may_get = "s3:GetObject";
 
-// S3 takes at most 10,000 parts, and each but the last must have at least 5 MiB.
-constexpr std::size_t part_size = std::size_t{8} << 20;
-
-// RFC 3986: all but unreserved characters, as the signature wants it. A path keeps its slashes.
-std::string escaped(const std::string& text, bool path) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
+std::string xml_escaped(const std::string& text) {
     std::string out;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                           (c >= '0' && c <= '9') ||
-                           std::string_view("-_.~").find(c) != std::string_view::npos;
-        if (plain || (path && c == '/'))
-            out += c;
-        else
-            out += {'%', digits[byte >> 4], digits[byte & 15]};
-    }
+    for (const char c : text)
+        out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : std::string(1, c);
     return out;
 }
-
-std::string sha256_of(const std::string& bytes) {
-    Sha256 hash;
-    hash.add(bytes);
-    return hex_of(hash.finish());
-}
-
-// An empty tree when the answer is not XML, such as a page of a proxy.
-Xml parsed(const std::string& text) {
-    Xml xml;
-    std::istringstream in(text);
-    try {
-        boost::property_tree::read_xml(in, xml);
-    } catch (const boost::property_tree::xml_parser_error&) {
-        return {};
-    }
-    return xml;
-}
-
-struct Asked {
-    std::string method;
-    std::string query = "";  // sorted by name, as the signature wants it
-    std::string body = "";
-    std::string wanted = "";  // the header to return
-};
-
-class Bucket {
-  public:
-    Bucket(S3Access access, std::string bucket, std::string prefix)
-        : access_(std::move(access)), bucket_(std::move(bucket)), prefix_(std::move(prefix)) {}
-
-    const std::string& prefix() const { return prefix_; }
-
-    Result<http::Response> ask(const std::string& name, const Asked& asked) {
-        return client_.ask(request(name, asked));
-    }
-
-    Result<void> read(const std::string& name, const Sink& to) {
-        const auto answer = client_.read(request(name, {"GET"}), to);
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 == 2) return {};
-        return answer->status == 404 && !says(*answer, "NoSuchBucket")
-                   ? refused("the object does not exist", place(name))
-                   : refusal(name, *answer);
-    }
-
-    tl::unexpected<Failure> refusal(const std::string& name, const http::Response& answer) const {
-        const Xml xml = parsed(answer.body);
-        const auto code = xml.get<std::string>("Error.Code", "");
-        const auto message = xml.get<std::string>("Error.Message", "");
-        const std::string what = "returned HTTP " + std::to_string(answer.status) +
-                                 (code.empty() ? "" : " " + code) +
-                                 (message.empty() ? "" : ": " + message);
-        if (code == "NoSuchBucket") return refused("the bucket does not exist; create it", bucket_);
-        if (answer.status == 401 || answer.status == 403)
-            return refused(what + "; check the access key and its permissions", place(name));
-        if (answer.status == 301 || code == "AuthorizationHeaderMalformed")
-            return refused(what + "; set AWS_REGION to the bucket's region", place(name));
-        return answer.status >= 500 ? unavailable(what, place(name)) : refused(what, place(name));
-    }
-
-    // The whole answer may be an error although its status is 200 (CompleteMultipartUpload).
-    static bool is_done(const http::Response& answer) {
-        return answer.status / 100 == 2 && !parsed(answer.body).get_child_optional("Error");
-    }
-
-    std::string place(const std::string& name) const {
-        return "s3://" + bucket_ + "/" + prefix_ + name;
-    }
-
-  private:
-    static bool says(const http::Response& answer, const std::string& code) {
-        return parsed(answer.body).get<std::string>("Error.Code", "") == code;
-    }
-    http::Request request(const std::string& name, const Asked& asked) const {
-        http::Request request;
-        request.method = asked.method;
-        // A query asks the bucket, unless it is about the parts of an object.
-        request.url = access_.endpoint + "/" + bucket_;
-        if (!name.empty()) request.url += "/" + escaped(prefix_ + name, true);
-        if (!asked.query.empty()) request.url += "?" + asked.query;
-        request.headers = {"x-amz-content-sha256: " + sha256_of(asked.body), "Expect:"};
-        if (!asked.body.empty())
-            request.headers.emplace_back("Content-Type: application/octet-stream");
-        if (!access_.session.empty())
-            request.headers.push_back("x-amz-security-token: " + access_.session);
-        request.body = asked.body;
-        request.wanted = asked.wanted;
-        request.s3 = access_.key;
-        request.ca = access_.ca;
-        request.through_proxy = true;
-        return request;
-    }
-
-    S3Access access_;
-    std::string bucket_;
-    std::string prefix_;  // empty, or with a slash at the end
-    PatientClient client_{access_.endpoint, "check AWS_ENDPOINT_URL and the network"};
-};
 
 // One request for a small object; parts for a large one, so that memory stays small.
 class PartsUpload final : public Upload {
   public:
-    PartsUpload(Bucket& bucket, std::string name) : bucket_(bucket), name_(std::move(name)) {}
+    // `only_if_new`: the server has to check that the name is free.
+    PartsUpload(Bucket& bucket, std::string name, bool only_if_new)
+        : bucket_(bucket), name_(std::move(name)), only_if_new_(only_if_new) {}
     ~PartsUpload() override {
         // Parts of an unfinished upload cost money until they are deleted.
-        if (!id_.empty()) std::ignore = bucket_.ask(name_, {"DELETE", "uploadId=" + id_});
+        if (id_.empty()) return;
+        std::ignore = bucket_.send({"DELETE", "s3:AbortMultipartUpload", name_, "uploadId=" + id_});
     }
 
     Result<void> write(std::string_view bytes) override {
         while (!bytes.empty()) {
-            const std::size_t taken = std::min(bytes.size(), part_size - part_.size());
+            const std::size_t taken = std::min(bytes.size(), upload_part_size - part_.size());
             part_ += bytes.substr(0, taken);
             bytes.remove_prefix(taken);
-            if (part_.size() < part_size) continue;
+            if (part_.size() < upload_part_size) continue;
             if (auto sent = send_part(); !sent) return sent;
         }
         return {};
     }
 
     Result<void> finish() override {
-        if (id_.empty()) return done(bucket_.ask(name_, {"PUT", "", part_}));
+        if (id_.empty()) return commit({"PUT", may_put, name_, "", part_});
         if (!part_.empty())
             if (auto sent = send_part(); !sent) return sent;
         const std::string list =
             "<CompleteMultipartUpload>" + parts_ + "</CompleteMultipartUpload>";
-        auto completed = done(bucket_.ask(name_, {"POST", "uploadId=" + id_, list}));
+        auto completed = commit({"POST", may_put, name_, "uploadId=" + id_, list});
         if (completed) id_.clear();
         return completed;
     }
 
   private:
-    Result<void> done(const Result<http::Response>& answer) const {
+    // Sends the request that makes the object appear.
+    Result<void> commit(S3Call call) {
+        call.only_if_new = only_if_new_;
+        auto answer = bucket_.send(call);
+        if (answer && answer->status == 501 &&
+            call.only_if_new) {  // the server knows no conditions
+            call.only_if_new = false;
+            answer = bucket_.send(call);
+        }
         if (!answer) return tl::unexpected(answer.error());
-        if (!Bucket::is_done(*answer)) return bucket_.refusal(name_, *answer);
-        return {};
+        if (is_success(*answer)) return {};
+        // An attempt whose answer was lost may have completed the upload.
+        if (error_in(*answer).code == "NoSuchUpload" && is_complete()) return {};
+        return bucket_.failure_of(call, *answer);
+    }
+
+    bool is_complete() {
+        const auto answer = bucket_.must({"HEAD", may_get, name_});
+        return answer && answer->header("content-length") == std::to_string(sent_);
     }
 
     Result<void> begin() {
-        const auto answer = bucket_.ask(name_, {"POST", "uploads="});
-        if (auto begun = done(answer); !begun) return begun;
-        const auto id =
-            parsed(answer->body).get<std::string>("InitiateMultipartUploadResult.UploadId", "");
-        if (id.empty()) return refused("the response has no UploadId", bucket_.place(name_));
-        id_ = escaped(id, false);
-        return {};
+        const auto answer = bucket_.must({"POST", may_put, name_, "uploads="});
+        if (!answer) return tl::unexpected(answer.error());
+        id_ = percent_encoded(parse_xml(answer->body).child("UploadId").text);
+        if (!id_.empty()) return {};
+        return refused("the server gave no UploadId; check that it supports multipart uploads",
+                       bucket_.url_of(name_));
     }
 
     Result<void> send_part() {
         if (id_.empty())
             if (auto begun = begin(); !begun) return begun;
         const std::string number = std::to_string(++number_);
-        const auto answer =
-            bucket_.ask(name_, {"PUT", "partNumber=" + number + "&uploadId=" + id_, part_, "ETag"});
-        if (auto sent = done(answer); !sent) return sent;
-        parts_ += "<Part><PartNumber>" + number + "</PartNumber><ETag>" + answer->header +
-                  "</ETag></Part>";
+        const auto answer = bucket_.must(
+            {"PUT", may_put, name_, "partNumber=" + number + "&uploadId=" + id_, part_});
+        if (!answer) return tl::unexpected(answer.error());
+        parts_ += "<Part><PartNumber>" + number + "</PartNumber><ETag>" +
+                  xml_escaped(answer->header("etag")) + "</ETag></Part>";
+        sent_ += part_.size();
         part_.clear();
         return {};
     }
 
     Bucket& bucket_;
     std::string name_;
+    bool only_if_new_;
     std::string id_;  // of the upload in parts; empty: none has begun
     int number_ = 0;
+    std::uint64_t sent_ = 0;  // bytes
     std::string part_;
     std::string parts_;
 };
 
+// Where a listing goes on; both are empty at its start and at its end.
+struct Cursor {
+    std::string token;
+    std::string marker;  // the last key, for servers that know only the first version of the call
+    bool operator==(const Cursor&) const = default;
+};
+
+std::string listing_query(const Cursor& cursor, const std::string& prefix) {
+    // Keys are asked for in escaped form, because XML cannot hold every character of a key.
+    return (cursor.token.empty() ? ""
+                                 : "continuation-token=" + percent_encoded(cursor.token) + "&") +
+           "delimiter=%2F&encoding-type=url&" +
+           (cursor.marker.empty() ? "list-type=2" : "marker=" + percent_encoded(cursor.marker)) +
+           "&prefix=" + percent_encoded(prefix);
+}
+
+// Adds the objects of a page to `all`. nullopt: it is not a page of a listing with this prefix.
+std::optional<Cursor> read_page(const XmlElement& page, const std::string& prefix,
+                                std::vector<Object>& all) {
+    if (page.name != "ListBucketResult") return std::nullopt;
+    const auto key_in = [escaped = page.child("EncodingType").text == "url"](const XmlElement& at) {
+        return escaped ? percent_decoded(at.text) : at.text;
+    };
+    std::string key;
+    for (const XmlElement& entry : page.children) {
+        if (entry.name != "Contents") continue;
+        key = key_in(entry.child("Key"));
+        const std::string& digits = entry.child("Size").text;
+        std::uint64_t size = 0;
+        const auto [end, error] =
+            std::from_chars(digits.data(), digits.data() + digits.size(), size);
+        if (key.empty() || !key.starts_with(prefix) || error != std::errc() || *end != '\0')
+            return std::nullopt;
+        // Consoles mark a folder with an empty object of the folder's name.
+        if (key != prefix) all.push_back({key.substr(prefix.size()), size});
+    }
+    if (const std::string& token = page.child("NextContinuationToken").text; !token.empty())
+        return Cursor{token, ""};
+    if (page.child("IsTruncated").text != "true") return Cursor{};
+    key = std::max(key, key_in(page.child("NextMarker")));
+    return key.empty() ? std::nullopt : std::optional(Cursor{"", key});
+}
+
 class S3 final : public ObjectStore {
   public:
-    S3(S3Access access, std::string bucket, std::string prefix)
-        : bucket_(std::move(access), std::move(bucket), std::move(prefix)) {}
+    S3(std::string bucket, std::string prefix) : bucket_(std::move(bucket), std::move(prefix)) {}
 
     Result<std::vector<Object>> objects() override {
         std::vector<Object> all;
-        std::string next;
-        do {
-            const auto answer = bucket_.ask(
-                "", {"GET",
-                     (next.empty() ? "" : "continuation-token=" + next + "&") +
-                         "delimiter=%2F&list-type=2&prefix=" + escaped(bucket_.prefix(), false)});
+        Cursor cursor;
+        for (std::size_t pages = 0; pages < listing_pages_max && all.size() < objects_max;
+             ++pages) {
+            const auto answer =
+                bucket_.must({"GET", "s3:ListBucket", "", listing_query(cursor, bucket_.prefix())});
             if (!answer) return tl::unexpected(answer.error());
-            const Xml page = parsed(answer->body).get_child("ListBucketResult", {});
-            if (answer->status != 200 || page.empty()) return bucket_.refusal("", *answer);
-            for (const auto& [kind, object] : page)
-                if (kind == "Contents")
-                    all.push_back(
-                        {object.get<std::string>("Key", "").substr(bucket_.prefix().size()),
-                         object.get<std::uint64_t>("Size", 0)});
-            next = escaped(page.get<std::string>("NextContinuationToken", ""), false);
-        } while (!next.empty());
-        std::sort(all.begin(), all.end(),
-                  [](const Object& a, const Object& b) { return a.name < b.name; });
-        return all;
+            const auto next = read_page(parse_xml(answer->body), bucket_.prefix(), all);
+            if (!next)
+                return refused(
+                    "the answer is not a list of this prefix's objects; check that "
+                    "AWS_ENDPOINT_URL names an S3 server, without the bucket",
+                    bucket_.url_of(""));
+            if (*next == Cursor{}) return sorted_by_name(std::move(all));
+            if (*next == cursor) break;
+            cursor = *next;
+        }
+        return endless_listing(bucket_.url_of(""));
     }
 
     Result<void> read(const std::string& name, const Sink& to) override {
-        return bucket_.read(name, to);
+        return read_from(name, 0, to);
+    }
+
+    Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
+        const S3Call call{"GET", may_get, name};
+        Download download{to, offset};
+        const auto answer = bucket_.send(call, &download);
+        if (!answer) return download.failure(answer.error());
+        if (answer->status / 100 == 2) return {};
+        if (const std::string code = error_in(*answer).code;
+            answer->status == 404 && (code == "NoSuchKey" || code.empty()))
+            return refused("the object does not exist", bucket_.url_of(name));
+        return download.failure(bucket_.failure_of(call, *answer).value());
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
-        const auto answer = bucket_.ask(name, {"HEAD"});
+        const S3Call call{"HEAD", may_get, name};
+        const auto answer = bucket_.send(call);
         if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("already exists", bucket_.place(name));
-        if (answer->status != 404) return bucket_.refusal(name, *answer);
-        return std::make_unique<PartsUpload>(bucket_, name);
+        if (answer->status == 200) return refused("already exists", bucket_.url_of(name));
+        if (is_transient_in_s3(*answer)) return bucket_.failure_of(call, *answer);
+        // After any other answer than 404 the upload goes on: the key may be one that may only
+        // write, and if not, the answer to the upload names the cause, which this one cannot.
+        return std::make_unique<PartsUpload>(bucket_, name, answer->status != 404);
     }
 
     Result<void> remove(const std::string& name) override {
-        const auto answer = bucket_.ask(name, {"DELETE"});
-        if (!answer) return tl::unexpected(answer.error());
-        if (!Bucket::is_done(*answer)) return bucket_.refusal(name, *answer);
-        return {};
+        const auto answer = bucket_.must({"DELETE", "s3:DeleteObject", name});
+        return answer ? Result<void>() : tl::unexpected(answer.error());
     }
 
   private:
@@ -261,17 +223,18 @@ Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
     const std::string bucket = path.substr(0, path.find('/'));
     std::string prefix = path.substr(std::min(bucket.size() + 1, path.size()));
     if (bucket.empty()) return refused("does not specify a bucket; use s3://bucket/prefix", url);
-    if (bucket.find_first_not_of(
-            "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_") !=
-        std::string::npos)
+    if (percent_encoded(bucket) != bucket)
         return refused(
-            "has an invalid bucket name; credentials belong in AWS_ACCESS_KEY_ID and "
-            "AWS_SECRET_ACCESS_KEY, not in the URL",
+            "has an invalid bucket name; use s3://bucket/prefix, and AWS_ENDPOINT_URL for the "
+            "server",
             url);
     if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
-    auto access = find_s3_access();
-    if (!access) return tl::unexpected(access.error());
-    return std::make_unique<S3>(std::move(*access), bucket, std::move(prefix));
+    const auto variables = Variables::read();
+    if (!variables) return tl::unexpected(variables.error());
+    if (auto access = find_s3_access(*variables); !access) return tl::unexpected(access.error());
+    if (auto found = check_credentials_source(*variables); !found)
+        return tl::unexpected(found.error());
+    return std::make_unique<S3>(bucket, std::move(prefix));
 }
 
 }  // namespace quorate::store

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""JSON and YAML are parsed only by the readers that limit size and depth.
+"""JSON, YAML and XML are parsed only by the readers that limit size and depth.
 
 usage: parsers.py ROOT
 """
@@ -14,6 +14,7 @@ import source
 READERS = [
     (re.compile(r"\b\w*[jJ]son::(?:parse|sax_parse|accept)\s*\("), "adapters/base/json_reader.hpp"),
     (re.compile(r"\bYAML::(?:Load\w*\s*\(|Parser\b)"), "adapters/host/yaml_reader.cpp"),
+    (re.compile(r"\b(?:read_xml|XML_Parse)\s*\("), "adapters/store/xml.cpp"),
 ]
 
 

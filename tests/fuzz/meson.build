@@ -12,6 +12,7 @@ foreach name, libraries : {
   'log': [adapters_disk],
   'report': [adapters_peer],
   'signed_record': [adapters_local],
+  's3_answer': [adapters_store],
 }
   executable('fuzz_' + name, name + '.cpp', include_directories: root, link_with: libraries, link_args: fuzzer,
     dependencies: [json, openssl, threads])

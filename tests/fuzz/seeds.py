@@ -129,6 +129,7 @@ def main():
     seed("signed_record", "forged", json.dumps({**record, "stage": "formed", "replicas": [], "mac": "0" * 64}, indent=1))
     seed("signed_record", "nested", '{"mac": "x", "a": ' + "[" * 100_000 + "]" * 100_000 + "}")
     seed("report", "small", b"\x08\x00\x10\x01\x1a\x00\x21" + bytes(8))
+    seed("s3_answer", "error", "<Error><Code>A</Code><Message>expecting 'b'</Message><Region>b</Region></Error>")
     manifest = {"format": 1, "name": "x", "taken_at_us": 1, "cluster": "a", "epoch": 1, "member": "m", "etcd_version": "3.6.16",
                 "revision": 4, "keys": 1, "records": 1, "db_bytes": 1, "bytes": 1, "sha256": "ab"}
     seed("backup", "manifest", json.dumps(manifest))

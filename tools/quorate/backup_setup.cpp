@@ -175,7 +175,7 @@ Result<void> check_backup_store(const BackupPlan& plan) {
         if (!listed && listed.error().kind == FailureKind::unavailable)
             return tl::unexpected(listed.error());
     }
-    return store::check_store(**opened, store::StoreUse::writing);
+    return store::check_store(**opened, store::StoreUse::continuous_backup);
 }
 
 // nullopt: the file is damaged, and the change names no store to begin again with.

@@ -20,7 +20,8 @@ struct NewSnapshotArguments {
 };
 
 inline constexpr const char* store_help =
-    "file:///path, s3://bucket/prefix, oci://registry/repository, or container:///path in a pod";
+    "file:///path, s3://bucket/prefix, oci://registry/repository, rclone:REMOTE:path, or "
+    "container:///path in a pod";
 
 void add_new_snapshot(const Verb& verb, NewSnapshotArguments& arguments);
 

@@ -531,8 +531,8 @@ void add_up(const Verb& program) {
                   "create an empty cluster although its backup store has another cluster's data")
         .excludes({"--from"});
     verb.add_option("--backup", arguments->backup,
-                    "back up continuously to file:///path, s3://bucket/prefix or "
-                    "oci://registry/repository; none turns it off");
+                    "back up continuously to file:///path, s3://bucket/prefix, "
+                    "oci://registry/repository or rclone:REMOTE:path; none turns it off");
     verb.add_flag("--detach", arguments->detach, "run in the background");
     verb.add_flag("--no-tls", arguments->no_tls, "disable TLS for peers and clients");
     verb.add_option("--set", arguments->set,

@@ -1,18 +1,14 @@
-// Snapshots in S3, against a real server (versitygw): objects of any size, a server that goes away
-// in the middle, TLS, and what a person reads when the key, the bucket or the address is wrong.
+// The continuous backup while a real S3 server (versitygw) hangs.
 #include <gtest/gtest.h>
 #include <signal.h>
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <map>
 
-#include "adapters/pki/pki.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/spool.hpp"
 #include "adapters/store/object_store.hpp"
-#include "tests/contract/revisions/objects.hpp"
 #include "tests/support/environment.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/free_port.hpp"
@@ -42,14 +38,13 @@ struct S3Server : testing::Test {
             ::unsetenv(name.c_str());
     }
 
-    void start(const std::vector<std::string>& more = {}) {
+    void start() {
         std::vector<std::string> command{"/usr/bin/env",
                                          "ROOT_ACCESS_KEY=operator",
                                          "ROOT_SECRET_KEY=correct-horse",
                                          program,
                                          "--port",
                                          address};
-        command.insert(command.end(), more.begin(), more.end());
         command.insert(command.end(), {"posix", dir / "data"});
         server = test::Process(command, dir / "server.log");
         ASSERT_TRUE(test::eventually([&] { return !test::port_is_unused(port); }));
@@ -59,20 +54,6 @@ struct S3Server : testing::Test {
         changed.push_back(name);
     }
 
-    static std::vector<std::string> names_in(ObjectStore& store) {
-        std::vector<std::string> names;
-        const auto all = store.objects();
-        for (const Object& object : *all)
-            names.push_back(object.name);
-        return names;
-    }
-    static std::string refusal_of(const std::string& url) {
-        const auto store = open_store(url);
-        if (!store) return store.error().where + ": " + store.error().what;
-        const auto names = (*store)->objects();
-        return names ? "none" : names.error().where + ": " + names.error().what;
-    }
-
     test::TempDir dir;
     fs::path program;
     const std::uint16_t port = test::free_port();
@@ -80,91 +61,6 @@ struct S3Server : testing::Test {
     test::Process server;
     std::vector<std::string> changed;
 };
-
-TEST_F(S3Server, KeepsObjectsOfAnySizeUnderAPrefix) {
-    auto store = *open_store("s3://backups/prod cluster+1");
-    auto other = *open_store("s3://backups");
-    ASSERT_TRUE(put(*store, "b", large));
-    ASSERT_TRUE(put(*store, "a", "small"));
-    ASSERT_TRUE(put(*store, "empty", ""));
-    ASSERT_TRUE(put(*other, "z", "of another prefix"));
-    EXPECT_EQ(names_in(*store), (std::vector<std::string>{"a", "b", "empty"}));
-    EXPECT_EQ(names_in(*other), (std::vector<std::string>{"z"}));
-    EXPECT_EQ(store->objects()->at(1).size, large.size());
-    EXPECT_TRUE(get(*store, "b") == large);
-    EXPECT_EQ(get(*store, "a"), "small");
-    EXPECT_EQ(get(*store, "empty"), "");
-    EXPECT_EQ(get(*store, "c"), "the object does not exist");
-    EXPECT_EQ(put(*store, "a", "again").error().what, "already exists");
-    ASSERT_TRUE(store->remove("a"));
-    EXPECT_EQ(names_in(*store), (std::vector<std::string>{"b", "empty"}));
-}
-
-TEST_F(S3Server, HasNothingOfAnUploadThatDidNotFinish) {
-    auto store = *open_store("s3://backups/a");
-    {
-        auto upload = *store->create("b");
-        ASSERT_TRUE(upload->write(large));
-    }
-    EXPECT_TRUE(names_in(*store).empty());
-}
-
-TEST_F(S3Server, ListsMoreObjectsThanOnePageHolds) {
-    fs::create_directories(dir / "data" / "backups" / "many");
-    for (int i = 0; i < 1'203; ++i)
-        std::ofstream(dir / "data" / "backups" / "many" / std::to_string(i)) << i;
-    EXPECT_EQ((*open_store("s3://backups/many"))->objects()->size(), 1'203U);
-}
-
-TEST_F(S3Server, GoesOnWhereALostConnectionEnded) {
-    auto store = *open_store("s3://backups");
-    ASSERT_TRUE(put(*store, "b", large));
-    std::string all;
-    const auto read = store->read("b", [&](std::string_view bytes) {
-        if (all.empty()) {
-            server.kill();
-            start();
-        }
-        all += bytes;
-        return Result<void>();
-    });
-    ASSERT_TRUE(read) << read.error().what;
-    EXPECT_TRUE(all == large);
-}
-
-TEST_F(S3Server, IsUsedThroughTlsWithAnAuthorityOfItsOwn) {
-    ASSERT_TRUE(pki::ensure_pki(dir / "pki", {"127.0.0.1"}));
-    server.kill();
-    start({"--cert", dir / "pki" / "peer.crt", "--key", dir / "pki" / "peer.key"});
-    set("AWS_ENDPOINT_URL", "https://" + address);
-    set("AWS_CA_BUNDLE", dir / "pki" / "ca.crt");
-    auto store = *open_store("s3://backups");
-    ASSERT_TRUE(put(*store, "a", "small"));
-    EXPECT_EQ(get(*store, "a"), "small");
-}
-
-TEST_F(S3Server, ARefusalNamesItsCauseAndTheNextStep) {
-    EXPECT_EQ(refusal_of("s3://backups"), "none");
-    EXPECT_EQ(refusal_of("s3://elsewhere"), "elsewhere: the bucket does not exist; create it");
-    EXPECT_EQ(refusal_of("s3:///a"), "s3:///a: does not specify a bucket; use s3://bucket/prefix");
-    EXPECT_TRUE(refusal_of("s3://key:secret@backups").ends_with("not in the URL"));
-    set("AWS_SECRET_ACCESS_KEY", "wrong");
-    EXPECT_NE(refusal_of("s3://backups").find("SignatureDoesNotMatch"), std::string::npos)
-        << refusal_of("s3://backups");
-    EXPECT_TRUE(refusal_of("s3://backups").ends_with("check the access key and its permissions"));
-    set("AWS_ACCESS_KEY_ID", "");
-    EXPECT_EQ(
-        refusal_of("s3://backups"),
-        "AWS_ACCESS_KEY_ID: is not set; set both the access key ID and the secret access key");
-    set("AWS_SECRET_ACCESS_KEY", "");
-    set("AWS_SHARED_CREDENTIALS_FILE", dir / "credentials");
-    EXPECT_NE(refusal_of("s3://backups").find("needs AWS_ACCESS_KEY_ID"), std::string::npos);
-    std::ofstream(dir / "credentials")
-        << "[night.ly]\naws_access_key_id = operator\naws_secret_access_key = correct-horse\n";
-    EXPECT_NE(refusal_of("s3://backups").find("has no profile [default]"), std::string::npos);
-    set("AWS_PROFILE", "night.ly");
-    EXPECT_EQ(refusal_of("s3://backups"), "none");
-}
 
 // With frequent proofs the store hangs in one of them; otherwise in an upload or the first listing.
 struct HungS3Server : S3Server, testing::WithParamInterface<const char*> {};

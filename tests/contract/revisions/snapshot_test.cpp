@@ -122,7 +122,7 @@ TEST_F(Stored, AnObjectIsNeverReplacedAndAppearsWhole) {
 
 TEST(OpenStore, RefusesWhatIsNoDirectory) {
     EXPECT_FALSE(store::open_store("/no/such/directory"));
-    EXPECT_FALSE(store::open_store("s3://bucket"));
+    EXPECT_FALSE(store::open_store("ftp://server"));
     EXPECT_FALSE(store::open_store("file://relative"));
     EXPECT_TRUE(store::open_store("file:///tmp"));
 }
