@@ -25,8 +25,8 @@ namespace {
 constexpr const char* labels = "app.kubernetes.io/name=quorate,app.kubernetes.io/component=agent";
 constexpr const char* container = "quorate";
 
-constexpr std::array passed_on = {"--context", "--kubeconfig", "--cluster",
-                                  "--user",    "--as",         "--as-group"};
+// Not kubectl's --cluster: the verbs that read a store have an option of that name.
+constexpr std::array passed_on = {"--context", "--kubeconfig", "--user", "--as", "--as-group"};
 
 std::string bare(std::string name) {
     for (const std::string_view kind :
