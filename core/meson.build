@@ -20,6 +20,7 @@ core_rules = static_library('core_rules',
   'rules/restore_order.cpp',
   'rules/backup_health.cpp',
   'rules/partial_restore.cpp',
+  'rules/authentication.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 

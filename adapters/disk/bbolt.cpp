@@ -394,6 +394,16 @@ Result<DbPages> walk_db(const fs::path& path, const SeeRecord& see) {
     return DbPages{db->meta.page_size, std::move(*used)};
 }
 
+Result<void> walk_db_without(const fs::path& path, const std::string& bucket,
+                             const SeeRecord& see) {
+    auto db = open_db(path);
+    if (!db) return tl::unexpected(db.error());
+    FirstBucket skipped{.name = bucket};
+    Walk walk(db->file, db->meta, see);
+    walk.skip(skipped);
+    return walk.run();
+}
+
 Result<FirstBucket> walk_db_after(const fs::path& path, const std::string& name,
                                   const SeeRecord& see) {
     auto db = open_db(path);

@@ -57,6 +57,10 @@ struct DbPages {
 // The same walk, for any reader.
 Result<DbPages> walk_db(const std::filesystem::path& path, const SeeRecord& see);
 
+// Walks all buckets but this one, which is not read.
+Result<void> walk_db_without(const std::filesystem::path& path, const std::string& bucket,
+                             const SeeRecord& see);
+
 // The bucket that DbWriter wrote first: all other pages come after its own.
 struct FirstBucket {
     std::string name;

@@ -176,6 +176,8 @@ class Folder {
   public:
     enum class Checksum { good, bad };
 
+    void show(SeeEntry see) { see_ = std::move(see); }
+
     Checksum check(const Record& record) {
         if (record.type == record_type::crc) {
             // The checksum to continue from. It must equal ours, except at the very beginning
@@ -242,6 +244,7 @@ class Folder {
         if (type == 0 && !payload.empty()) ++facts_.writes;
         note_conf_change(position.index, type, payload);
         note_v2_request(position.index, type == 0 && is_v2_request(payload));
+        if (see_) see_(position.index, type == 0 ? payload : std::string_view());
         return {};
     }
 
@@ -324,6 +327,7 @@ class Folder {
     std::uint32_t crc_ = 0;
     std::optional<std::string> metadata_;
     WalFacts facts_;
+    SeeEntry see_;
 };
 
 enum class Place { last_segment, before_the_last };
@@ -386,7 +390,7 @@ Result<std::vector<std::string>> wal_segments(const fs::path& directory) {
     return names;
 }
 
-Result<WalFacts> read_wal(const fs::path& directory) {
+Result<WalFacts> read_wal(const fs::path& directory, const SeeEntry& see) {
     auto names = wal_segments(directory);
     if (!names) return tl::unexpected(names.error());
     if (names->empty()) return refused("there is no WAL", directory.string());
@@ -394,6 +398,7 @@ Result<WalFacts> read_wal(const fs::path& directory) {
         return tl::unexpected(whole.error());
     }
     Folder folder;
+    folder.show(see);
     for (const std::string& name : *names) {
         auto segment = Segment::open(directory / name);
         if (!segment) return tl::unexpected(segment.error());

@@ -9,7 +9,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/base/result.hpp"
@@ -49,7 +51,11 @@ constexpr std::size_t wal_snapshots_max = 1024;
 // Names of the segments in this directory, in order; none when the directory is missing.
 Result<std::vector<std::string>> wal_segments(const std::filesystem::path& directory);
 
+// Gets each entry in the order in which it was written, also one that a later one replaces.
+// `request` is empty for a change of the members.
+using SeeEntry = std::function<void(LogIndex index, std::string_view request)>;
+
 // Refused when there is no segment.
-Result<WalFacts> read_wal(const std::filesystem::path& directory);
+Result<WalFacts> read_wal(const std::filesystem::path& directory, const SeeEntry& see = nullptr);
 
 }  // namespace quorate::disk

@@ -14,6 +14,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
+#include "adapters/revisions/users.hpp"
 
 namespace quorate::host {
 
@@ -160,6 +161,7 @@ Result<fs::path> restore_tool(const fs::path& etcd, Version version) {
 }
 
 Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member, Span deadline) {
+    if (auto taken = revisions::take_auth_step(member.snapshot, member.auth); !taken) return taken;
     process::Spec spec;
     spec.program = tool;
     spec.environment = environment();
@@ -184,16 +186,12 @@ Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member
     return {};
 }
 
-Result<revisions::Compacted> restore_compacted(const fs::path& tool, const RestoredMember& member,
-                                               revisions::ToCompact from, Span deadline) {
+Result<void> restore_compacted(const fs::path& tool, const RestoredMember& member,
+                               revisions::ToCompact from, Span deadline) {
     revisions::Compaction compaction(std::move(from));
-    auto compacted = compaction.write_without_keys(member.snapshot);
-    if (!compacted) return compacted;
-    if (auto restored = restore_snapshot(tool, member, deadline); !restored)
-        return tl::unexpected(restored.error());
-    if (auto added = compaction.add_keys(member.to / "member" / "snap" / "db"); !added)
-        return tl::unexpected(added.error());
-    return compacted;
+    if (auto written = compaction.write_without_keys(member.snapshot); !written) return written;
+    if (auto restored = restore_snapshot(tool, member, deadline); !restored) return restored;
+    return compaction.add_keys(member.to / "member" / "snap" / "db");
 }
 
 Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& member,

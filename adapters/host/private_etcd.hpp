@@ -14,6 +14,7 @@
 #include "adapters/revisions/compact.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/rules/authentication.hpp"
 
 namespace quorate::host {
 
@@ -56,15 +57,15 @@ struct RestoredMember {
     std::string name;
     std::string peer_url;
     std::string token;
+    AuthStep auth = AuthStep::keep;  // any other step writes `snapshot` anew
 };
 Result<void> restore_snapshot(const std::filesystem::path& tool, const RestoredMember& member,
                               Span deadline);
 
 // The same for a cluster that goes on after a later revision (adapters/revisions/compact.hpp).
 // `member.snapshot` is written for that. The data is not synced yet.
-Result<revisions::Compacted> restore_compacted(const std::filesystem::path& tool,
-                                               const RestoredMember& member,
-                                               revisions::ToCompact from, Span deadline);
+Result<void> restore_compacted(const std::filesystem::path& tool, const RestoredMember& member,
+                               revisions::ToCompact from, Span deadline);
 
 // The same with all revisions of `db`, a file of revisions::SnapshotWriter with or without its
 // trailer. That file becomes the member's database, so its keys are neither read nor copied.

@@ -101,17 +101,16 @@ class Rebuilding {
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         // A watch that continues from a former revision fails visibly (S8).
-        const auto done =
-            restore_compacted(*tool,
-                              {work() / "without-keys.db", restored(), config_.places.rebuild_log,
-                               command_.name, command_.peer_url, command_.token},
-                              {work() / "snapshot.db",
-                               Revision{},
-                               static_cast<std::int64_t>(command_.bump.value),
-                               {},
-                               *record},
-                              deadline_);
-        return done ? Result<void>() : tl::unexpected(done.error());
+        return restore_compacted(
+            *tool,
+            {work() / "without-keys.db", restored(), config_.places.rebuild_log, command_.name,
+             command_.peer_url, command_.token},
+            {work() / "snapshot.db",
+             Revision{},
+             static_cast<std::int64_t>(command_.bump.value),
+             {},
+             *record},
+            deadline_);
     }
 
     Result<void> swap() {

@@ -5,9 +5,13 @@
 #include <span>
 #include <utility>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/migration/survey.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/last_revision.hpp"
+#include "adapters/revisions/users.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -17,7 +21,6 @@ constexpr Span source_deadline = seconds(10);
 // server/storage/mvcc/watchable_store.go syncWatchersLoop].
 constexpr Span shortest_watch = milliseconds(200);
 constexpr Span transfer_deadline = hours(1);
-constexpr Span lease_default = hours(1);  // of one that ended before it could be asked for
 
 template <class T>
 tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer, const std::string& where) {
@@ -28,8 +31,9 @@ tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer, const std::str
 
 class EtcdSource final : public Source {
   public:
-    EtcdSource(std::shared_ptr<etcd::Client> client, std::string name)
-        : client_(std::move(client)), name_(std::move(name)) {}
+    EtcdSource(std::shared_ptr<etcd::Client> client, std::string name,
+               std::optional<EtcdInUse> in_use)
+        : client_(std::move(client)), name_(std::move(name)), in_use_(std::move(in_use)) {}
 
     std::string name() const override { return name_; }
 
@@ -40,6 +44,10 @@ class EtcdSource final : public Source {
             return tl::unexpected(cleaned.error());
         const auto content = revisions::read_content(to);
         if (!content) return tl::unexpected(content.error());
+        auto users = revisions::read_users(to);
+        if (!users) return tl::unexpected(users.error());
+        users_ = std::move(*users);
+        leases_.clear();
         last_ = {};
         return reached_ = content->revision;
     }
@@ -61,8 +69,18 @@ class EtcdSource final : public Source {
                     name_);
             reached_ = change->revision;
             last_.add(*change);
-            if (change->lease != 0 && leases_.insert(change->lease).second)
-                news.leases[change->lease] = granted(change->lease);
+            if (change->lease != 0 && leases_.insert(change->lease).second) {
+                const auto granted = client_->lease_granted(change->lease, source_deadline);
+                const auto* time = std::get_if<Span>(&granted);
+                // The copy is begun again, since this call has passed some changes.
+                if (time == nullptr)
+                    return refused("did not return the TTL of a lease: " +
+                                       failure_of(granted, name_).value().what,
+                                   name_);
+                // One that has ended loses its keys by later changes, and only has to last until
+                // they are repeated.
+                news.leases[change->lease] = time->us > 0 ? *time : short_lease;
+            }
             news.changes.push_back(std::move(*change));
         }
         return news;
@@ -74,14 +92,17 @@ class EtcdSource final : public Source {
         const auto armed =
             client_->arm(before.member_id, etcd::AlarmKind::corrupt, source_deadline);
         if (!std::holds_alternative<Done>(armed)) return failure_of(armed, name_);
-        return closed_at();
+        return revision_while_closed();
     }
 
     Result<Revision> closed_at() override {
-        const MemberStatus now = client_->status(source_deadline);
-        if (!now.serves || !now.alarm_corrupt)
-            return unavailable("did not confirm that it refuses writes", name_);
-        return now.revision;
+        if (in_use_ && !users_are_surely_the_same())
+            if (auto same = compare_users(); !same) return tl::unexpected(same.error());
+        return revision_while_closed();
+    }
+
+    Result<std::vector<Loss>> losses() override {
+        return loss_of_v2_keys(in_use_ ? etcd::count_v2_keys(in_use_->port, source_deadline) : 0);
     }
 
     Result<void> reopen() override {
@@ -103,23 +124,49 @@ class EtcdSource final : public Source {
     }
 
   private:
-    Span granted(std::int64_t lease) const {
-        const auto answer = client_->lease_granted(lease, source_deadline);
-        const auto* time = std::get_if<Span>(&answer);
-        return time != nullptr && time->us > 0 ? *time : lease_default;
+    Result<Revision> revision_while_closed() const {
+        const MemberStatus now = client_->status(source_deadline);
+        if (!now.serves || !now.alarm_corrupt)
+            return unavailable("did not confirm that it refuses writes", name_);
+        return now.revision;
+    }
+
+    // Without a snapshot, which would lengthen the stop of writes.
+    bool users_are_surely_the_same() const {
+        const auto answer = client_->auth_status({}, source_deadline);
+        const auto* now = std::get_if<etcd::AuthStatus>(&answer);
+        return now != nullptr && now->revision == users_.revision && now->enabled == users_.enabled;
+    }
+
+    Result<void> compare_users() const {
+        if (auto made = make_directory(in_use_->scratch); !made) return made;
+        const Scratch file(in_use_->scratch / "users.db");
+        const auto saved = client_->snapshot(file.path(), transfer_deadline);
+        if (!std::holds_alternative<Bytes>(saved)) return failure_of(saved, name_);
+        const auto now = revisions::read_users(file.path());
+        if (!now) return tl::unexpected(now.error());
+        if (now->enabled == users_.enabled && revisions::compare_users(users_, *now).empty())
+            return {};
+        return refused(
+            "its users, roles or authentication have changed since it was copied; migrate it again "
+            "while they stay as they are",
+            name_);
     }
 
     std::shared_ptr<etcd::Client> client_;
     std::string name_;
+    std::optional<EtcdInUse> in_use_;
     Revision reached_;
+    revisions::Users users_;  // of the copy
     revisions::LastRevision last_;
     std::set<std::int64_t> leases_;
 };
 
 }  // namespace
 
-std::unique_ptr<Source> etcd_source(std::shared_ptr<etcd::Client> client, std::string name) {
-    return std::make_unique<EtcdSource>(std::move(client), std::move(name));
+std::unique_ptr<Source> etcd_source(std::shared_ptr<etcd::Client> client, std::string name,
+                                    std::optional<EtcdInUse> in_use) {
+    return std::make_unique<EtcdSource>(std::move(client), std::move(name), std::move(in_use));
 }
 
 }  // namespace quorate::migration

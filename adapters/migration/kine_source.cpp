@@ -25,6 +25,15 @@ class KineSource final : public Source {
 
     Result<void> open() {
         if (auto connected = connect(); !connected) return connected;
+        if (const std::string& is_standby = database_->dialect().is_standby; !is_standby.empty()) {
+            const auto answer = database_->number(is_standby);
+            if (!answer) return tl::unexpected(answer.error());
+            if (*answer != 0)
+                return refused(
+                    "is a read-only standby, which may lag behind and cannot block writes; use the "
+                    "address of the primary, to which kine writes",
+                    name_);
+        }
         const auto found = database_->number("SELECT count(*) FROM kine WHERE id = 0");
         return found ? run_all(database_->dialect().check_rights)
                      : refused("has no kine table: " + found.error().what, name_);

@@ -103,6 +103,9 @@ Result<bool> Repeater::write(etcd::Client& target, const std::vector<etcd::Chang
         is_in_doubt_ = false;
         if (*now == expected) return true;
     }
+    // A lease without keys is not renewed, so it could end right after it gets one.
+    for (const etcd::Change& change : revision)
+        if (change.lease != 0) renew_if_due(target, change.lease, leases_[change.lease]);
     auto answer = target.repeat(revision, call_deadline);
     if (const auto* no = std::get_if<Refused>(&answer);
         no != nullptr && no->text.find("lease not found") != std::string::npos) {
@@ -145,15 +148,18 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
     return true;
 }
 
-void Repeater::renew_leases(etcd::Client& target) {
+void Repeater::renew_if_due(etcd::Client& target, std::int64_t id, Lease& lease) {
     constexpr std::int64_t part = 3;  // of its time, after which a lease is renewed
+    const Instant now = clock::since_boot();
+    if ((now - lease.renewed) * part < lease.time) return;
+    // During an election it fails, and there is time for another try.
+    if (std::holds_alternative<Done>(target.renew(id, call_deadline))) lease.renewed = now;
+}
+
+void Repeater::renew_leases(etcd::Client& target) {
     leases_checked_ = clock::since_boot();
-    for (auto& [id, lease] : leases_) {
-        const Instant now = clock::since_boot();
-        if (lease.keys == 0 || (now - lease.renewed) * part < lease.time) continue;
-        // During an election it fails, and there is time for another try.
-        if (std::holds_alternative<Done>(target.renew(id, call_deadline))) lease.renewed = now;
-    }
+    for (auto& [id, lease] : leases_)
+        if (lease.keys != 0) renew_if_due(target, id, lease);
 }
 
 Result<void> Repeater::compare(etcd::Client& target) {

@@ -50,6 +50,7 @@ class Repeater {
 
     void see(const revisions::RecordKey& key, std::string_view record);
     Result<void> grant(etcd::Client& target, std::int64_t lease, Span time);
+    static void renew_if_due(etcd::Client& target, std::int64_t id, Lease& lease);
     Result<bool> write(etcd::Client& target, const std::vector<etcd::Change>& revision);
     Result<void> compare_hashes(etcd::Client& target);
 

@@ -12,6 +12,7 @@
 #include "adapters/revisions/tail.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/rules/losses.hpp"
 
 namespace quorate::migration {
 
@@ -50,11 +51,15 @@ class Source {
     // From now on it refuses every write, also after a restart, and can still be read. Returns its
     // newest revision. What was written before comes with news().
     virtual Result<Revision> close() = 0;
-    // Its newest revision, read again after close(). Fails when it is no longer closed.
+    // Its newest revision, read again after close(). Fails when it is no longer closed, or when its
+    // users have changed since the copy.
     virtual Result<Revision> closed_at() = 0;
     // Takes writes again. Does nothing when it is not closed.
     virtual Result<void> reopen() = 0;
     virtual Result<bool> is_closed() = 0;
+
+    // What it holds now that no copy has. Ask again after close(), which does not stop such writes.
+    virtual Result<std::vector<Loss>> losses() { return {}; }
 
     // The processes or sessions that are connected now, for people. etcd does not list them.
     virtual Result<std::vector<std::string>> clients() { return {}; }

@@ -17,11 +17,16 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/bbolt.hpp"
+#include "adapters/disk/bytes.hpp"
+#include "adapters/disk/wal.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
 #include "adapters/revisions/kine.hpp"
+#include "adapters/revisions/lease_times.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/tar_reader.hpp"
+#include "adapters/revisions/unpacked_size.hpp"
+#include "adapters/revisions/zip_reader.hpp"
 #include "adapters/store/inflater.hpp"
 #include "adapters/store/packing.hpp"
 #include "adapters/store/program_filter.hpp"
@@ -35,6 +40,8 @@ constexpr std::size_t head_size = 512;  // enough to recognize all formats
 constexpr int depth_max = 3;            // of one file in another
 constexpr std::size_t value_max = 64 << 20;
 constexpr std::string_view sqlite_magic = "SQLite format 3";
+constexpr std::string_view sqlite_log_magic = "\x37\x7F\x06";  // and a byte for the byte order
+constexpr std::string_view bbolt_magic = "\xED\xDA\x0C\xED";
 
 // Of a backup, which has its name added.
 tl::unexpected<Failure> damaged(const std::string& what) { return refused(what, ""); }
@@ -58,28 +65,96 @@ class Ignored final : public Reader {
     Result<void> finish() override { return {}; }
 };
 
-// What all readers of one backup work for.
+// "state.db" for "state.db.gz.age".
+constexpr const char* wrapper_suffixes[] = {".gz", ".zst", ".zlib", ".age", ".zip"};
+fs::path unwrapped(fs::path name) {
+    while (std::ranges::count(wrapper_suffixes, name.extension().string()) != 0)
+        name.replace_extension();
+    return name.lexically_normal();
+}
+
+// What all readers of one backup work for. Names are those in an archive, or that of the backup.
 struct Search {
-    fs::path to;
-    fs::path private_key;
+    Search(fs::path snapshot, const Unpacking& unpacking)
+        : to(std::move(snapshot)), how(unpacking), size(how.size_max, to) {}
+
+    Result<void> note_found() {
+        if (!std::exchange(found, true)) return {};
+        return damaged("holds more than one snapshot; extract the one you need");
+    }
+
+    const fs::path to;
+    const Unpacking& how;
+    UnpackedSize size;
     bool found = false;
-    std::set<std::string> unfit;  // keys that must not be restored
+    std::optional<fs::path> bare_db;  // it was found without the SHA-256 of a snapshot
+    std::optional<fs::path> kine;     // it is kept as state.db
+    std::set<fs::path> kine_logs;     // the last one is kept as state.db-wal
+    std::set<fs::path> damaged_kine_logs;
+    std::set<fs::path> wal_folders;  // their segments are kept in wal
+    std::set<std::string> unfit;     // keys that must not be restored
 };
+
+// Keeps a file in the folder of the search.
+class Kept final : public Reader {
+  public:
+    Kept(Search& search, const fs::path& name) : search_(search), path_(search.how.folder / name) {}
+
+    Result<void> write(std::string_view bytes) override {
+        if (auto opened = open(); !opened) return opened;
+        if (auto fits = search_.size.add_written(bytes.size()); !fits) return fits;
+        return file_->write(bytes);
+    }
+
+    Result<void> finish() override {
+        auto opened = open();
+        return opened ? file_->finish_unsynced() : opened;
+    }
+
+  private:
+    Result<void> open() {
+        if (file_) return {};
+        constexpr std::uint64_t least = 1 << 20;  // also limits the number of files
+        if (auto fits = search_.size.add_written(least); !fits) return fits;
+        for (const fs::path& folder : {search_.how.folder, path_.parent_path()})
+            if (auto made = make_directory(folder); !made) return made;
+        auto file = FileWriter::create(path_, path_.string() + ".part");
+        if (!file) return tl::unexpected(file.error());
+        file_ = std::move(*file);
+        return {};
+    }
+
+    Search& search_;
+    const fs::path path_;
+    std::unique_ptr<FileWriter> file_;
+};
+
+// By the page size and the number of pages in the first meta page of bbolt. That one may be a
+// transaction behind, and the file grows ahead of its pages.
+std::uint64_t largest_size_of_db(std::string_view head) {
+    constexpr std::uint64_t ahead = 256 << 20;
+    if (head.size() < 64) return ahead;
+    const std::uint64_t page_size = std::min(disk::load_le32(head.substr(24)), 1U << 20);
+    const std::uint64_t pages = std::min(disk::load_le64(head.substr(56)), std::uint64_t{1} << 40);
+    return 2 * page_size * pages + ahead;
+}
 
 // The db of a member that has stopped lacks the SHA-256 with which etcd ends a snapshot.
 class Database final : public Reader {
   public:
-    explicit Database(Search& search) : search_(search) {}
+    Database(Search& search, fs::path name) : search_(search), name_(std::move(name)) {}
 
     Result<void> write(std::string_view bytes) override {
         if (!file_) {
-            if (std::exchange(search_.found, true))
-                return damaged("holds more than one snapshot; extract the one you need");
+            if (auto first = search_.note_found(); !first) return first;
+            size_max_ = largest_size_of_db(bytes);
             auto file = etcd::SnapshotFile::create(search_.to);
             if (!file) return tl::unexpected(file.error());
             file_ = std::move(*file);
         }
         size_ += bytes.size();
+        if (size_ > size_max_) return damaged("is damaged: it is far longer than its database");
+        if (auto fits = search_.size.add_written(bytes.size()); !fits) return fits;
         hash_.add(bytes);
         return file_->append(bytes);
     }
@@ -91,47 +166,22 @@ class Database final : public Reader {
         const auto size = file_->finish();
         if (!size) return damaged(size.error(), "is damaged: ");
         if (has_hash) return {};
+        search_.bare_db = name_;
         const auto pages = disk::walk_db(search_.to, [](const disk::DbRecord&) {});
         return pages ? Result<void>() : damaged("is damaged: " + pages.error().what);
     }
 
   private:
     Search& search_;
+    fs::path name_;
     std::unique_ptr<etcd::SnapshotFile> file_;
     Sha256 hash_;
     std::uint64_t size_ = 0;
-};
-
-// A database of kine inside of another file. Beside it there is no -wal.
-class Kine final : public Reader {
-  public:
-    explicit Kine(Search& search) : search_(search), copy_(search.to.string() + ".sqlite") {}
-
-    Result<void> write(std::string_view bytes) override {
-        if (!file_) {
-            auto file = FileWriter::create(copy_.path(), copy_.path().string() + ".part");
-            if (!file) return tl::unexpected(file.error());
-            file_ = std::move(*file);
-        }
-        return file_->write(bytes);
-    }
-
-    Result<void> finish() override {
-        if (auto written = file_->finish(); !written) return written;
-        if (std::exchange(search_.found, true))
-            return damaged("holds more than one snapshot; extract the one you need");
-        auto read = read_kine(copy_.path(), search_.to);
-        return read ? read : damaged(read.error(), "");
-    }
-
-  private:
-    Search& search_;
-    Scratch copy_;
-    std::unique_ptr<FileWriter> file_;
+    std::uint64_t size_max_ = 0;
 };
 
 // vCluster writes a file for each key when its store is no embedded etcd. Only keys and values are
-// in there, so each key counts as written once.
+// in there, so each key counts as written once, and gets the lease that Kubernetes gives it.
 class Keys {
   public:
     explicit Keys(Search& search) : search_(search) {}
@@ -146,9 +196,14 @@ class Keys {
                 return damaged("contains both a snapshot and individual keys");
             writer_.emplace(search_.to);
         }
-        ++last_.value;
-        writer_->add(RecordKey({last_.value, 0}, false).bytes(),
-                     new_record(key, value, last_.value));
+        if (auto fits = search_.size.add_written(key.size() + value.size() + head_size); !fits)
+            return fits;
+        const std::int64_t revision = ++last_.value;
+        const auto lease_time = lease_time_in_kubernetes(key);
+        if (lease_time) writer_->grant(revision, *lease_time);
+        writer_->add(RecordKey({revision, 0}, false).bytes(),
+                     lease_time ? record_of({key, value, revision, revision, 1, revision})
+                                : new_record(key, value, revision));
         return {};
     }
 
@@ -165,12 +220,18 @@ class Keys {
     Revision compacted_;
 };
 
-std::unique_ptr<Reader> reader_of(std::string_view head, Search& search, int depth);
+// Where a file is within the backup.
+struct Nested {
+    fs::path name;
+    int depth = 0;
+};
+
+Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search, const Nested& at);
 
 // Recognizes a file by its first bytes.
 class File final : public Reader {
   public:
-    File(Search& search, int depth) : search_(search), depth_(depth) {}
+    File(Search& search, Nested at) : search_(search), at_(std::move(at)) {}
 
     Result<void> write(std::string_view bytes) override {
         if (reader_) return reader_->write(bytes);
@@ -186,12 +247,14 @@ class File final : public Reader {
 
   private:
     Result<void> begin() {
-        reader_ = reader_of(head_, search_, depth_);
+        auto reader = reader_of(head_, search_, at_);
+        if (!reader) return tl::unexpected(reader.error());
+        reader_ = std::move(*reader);
         return reader_->write(std::exchange(head_, {}));
     }
 
     Search& search_;
-    int depth_;
+    Nested at_;
     std::string head_;
     std::unique_ptr<Reader> reader_;
 };
@@ -201,9 +264,11 @@ template <typename Filter>
 class Compressed final : public Reader {
   public:
     template <typename... Arguments>
-    Compressed(Search& search, int depth, Arguments... arguments)
-        : content_(search, depth),
-          filter_(arguments..., [this](std::string_view bytes) { return content_.write(bytes); }) {}
+    Compressed(Search& search, const Nested& at, Arguments... arguments)
+        : content_(search, at), filter_(arguments..., [this, &search](std::string_view bytes) {
+              auto fits = search.size.add_decompressed(bytes.size());
+              return fits ? content_.write(bytes) : fits;
+          }) {}
 
     Result<void> write(std::string_view bytes) override { return filter_.write(bytes); }
     Result<void> finish() override {
@@ -216,58 +281,16 @@ class Compressed final : public Reader {
     Filter filter_;
 };
 
-// A zip with one file, as Go writes it: its sizes come after the content. Format: APPNOTE.TXT 4.3.7
-class Zip final : public Reader {
-  public:
-    Zip(Search& search, int depth) : file_(search, depth, store::Wrapping::none) {}
-
-    Result<void> write(std::string_view bytes) override {
-        end_.append(bytes.substr(bytes.size() - std::min(bytes.size(), end_size)));
-        end_.erase(0, end_.size() - std::min(end_.size(), end_size));
-        if (header_left_ == 0) return file_.write(bytes);
-        header_ += bytes;
-        if (header_.size() < fixed_size) return {};
-        const auto number = [&](std::size_t at) {
-            return static_cast<std::size_t>(static_cast<unsigned char>(header_[at])) |
-                   static_cast<std::size_t>(static_cast<unsigned char>(header_[at + 1])) << 8;
-        };
-        constexpr std::size_t deflated = 8;
-        if (number(8) != deflated)
-            return damaged("is a zip archive whose first file is not compressed; unpack it first");
-        const std::size_t size = fixed_size + number(26) + number(28);  // with name and extras
-        if (header_.size() < size) return {};
-        header_left_ = 0;
-        return file_.write(std::string_view(header_).substr(size));
-    }
-
-    Result<void> finish() override {
-        if (header_left_ != 0) return damaged("is damaged: the file is truncated");
-        // The last record counts the files: APPNOTE.TXT 4.3.16
-        if (end_.starts_with("PK\x05\x06") && end_.substr(10, 2) != std::string_view("\x01\0", 2))
-            return damaged("is a zip archive with several files; extract the one you need");
-        return file_.finish();
-    }
-
-  private:
-    static constexpr std::size_t fixed_size = 30;
-    static constexpr std::size_t end_size = 22;
-
-    Compressed<store::Inflater> file_;
-    std::string header_;
-    std::size_t header_left_ = 1;  // 0: its content has begun
-    std::string end_;              // the last bytes
-};
-
 class Encrypted final : public Reader {
   public:
-    Encrypted(Search& search, int depth) : search_(search), content_(search, depth) {}
+    Encrypted(Search& search, const Nested& at) : search_(search), content_(search, at) {}
 
     Result<void> write(std::string_view bytes) override {
         if (!age_) {
-            if (search_.private_key.empty())
+            if (search_.how.private_key.empty())
                 return damaged("is encrypted; specify the private key file with --identity");
             auto started = store::ProgramFilter::start(
-                {"age", "--decrypt", "--identity", search_.private_key.string()},
+                {"age", "--decrypt", "--identity", search_.how.private_key.string()},
                 [this](std::string_view plain) { return content_.write(plain); });
             if (!started) return tl::unexpected(started.error());
             age_ = std::move(*started);
@@ -286,14 +309,20 @@ class Encrypted final : public Reader {
     std::unique_ptr<store::ProgramFilter> age_;
 };
 
-// A tar archive. vCluster alone begins the names in it with a slash.
+bool is_database(std::string_view head) {
+    return head.starts_with(sqlite_magic) ||
+           (head.size() > 16 && head.substr(16, 4) == bbolt_magic);
+}
+
+// `Format`: a TarReader or a ZipReader. vCluster alone begins the names in it with a slash.
+template <typename Format>
 class Archive final : public Reader {
   public:
     Archive(Search& search, int depth) : search_(search), depth_(depth), keys_(search) {}
 
-    Result<void> write(std::string_view bytes) override { return tar_.write(bytes); }
+    Result<void> write(std::string_view bytes) override { return format_.write(bytes); }
     Result<void> finish() override {
-        auto whole = tar_.finish();
+        auto whole = format_.finish();
         return whole ? keys_.finish() : whole;
     }
 
@@ -302,12 +331,23 @@ class Archive final : public Reader {
         name_ = name;
         text_.clear();
         file_.reset();
-        if (!name.starts_with('/') || name == "/vcluster/snapshot/db")
-            file_.emplace(search_, depth_);
+        if (name.starts_with('/') && name != "/vcluster/snapshot/db") return {};
+        // Two numbers of 16 digits and a suffix.
+        const fs::path path = name;
+        const bool is_numbered = path.stem().string().size() == 33;
+        if (is_numbered && name.ends_with(".wal")) {
+            search_.wal_folders.insert(path.parent_path());
+            file_ = std::make_unique<Kept>(search_, "wal" / path.filename());
+        } else if (is_numbered && name.ends_with(".snap")) {
+            file_ = std::make_unique<Kept>(search_, "snap" / path.filename());
+        } else {
+            file_ = std::make_unique<File>(search_, Nested{path, depth_});
+        }
         return {};
     }
 
     Result<void> take(std::string_view content) {
+        if (auto fits = search_.size.add_decompressed(content.size()); !fits) return fits;
         if (file_) return file_->write(content);
         if (text_.size() + content.size() > value_max)
             return damaged("contains a value larger than 64 MiB: " + name_);
@@ -317,6 +357,8 @@ class Archive final : public Reader {
 
     Result<void> end() {
         if (file_) return file_->finish();
+        if (is_database(text_))
+            return damaged("holds " + name_ + " under an absolute name; unpack all of it first");
         if (!name_.starts_with("/vcluster/snapshot/")) return keys_.add(name_, text_);
         if (name_ == "/vcluster/snapshot/revision") keys_.compacted_at(text_);
         if (name_ != "/vcluster/snapshot/skipkeys") return {};
@@ -332,10 +374,10 @@ class Archive final : public Reader {
     Keys keys_;
     std::string name_;  // of the current file
     std::string text_;  // its content, unless `file_` gets it
-    std::optional<File> file_;
-    TarReader tar_{{[this](const std::string& name) { return begin(name); },
-                    [this](std::string_view content) { return take(content); },
-                    [this] { return end(); }}};
+    std::unique_ptr<Reader> file_;
+    Format format_{TarReader::See{[this](const std::string& name) { return begin(name); },
+                                  [this](std::string_view content) { return take(content); },
+                                  [this] { return end(); }}};
 };
 
 bool is_zlib(std::string_view head) {
@@ -345,23 +387,34 @@ bool is_zlib(std::string_view head) {
            0;
 }
 
-std::unique_ptr<Reader> reader_of(std::string_view head, Search& search, int depth) {
-    const auto has = [&](std::size_t at, std::string_view magic) {
-        return head.size() >= at && head.substr(at).starts_with(magic);
+Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search, const Nested& at) {
+    const auto has = [&](std::size_t offset, std::string_view magic) {
+        return head.size() >= offset && head.substr(offset).starts_with(magic);
     };
-    if (has(16, "\xED\xDA\x0C\xED")) return std::make_unique<Database>(search);
-    if (has(0, sqlite_magic)) return std::make_unique<Kine>(search);
-    if (depth == depth_max) return std::make_unique<Ignored>();
-    const int next = depth + 1;
-    if (has(257, "ustar")) return std::make_unique<Archive>(search, next);
-    if (has(0, "\x1F\x8B") || is_zlib(head))
-        return std::make_unique<Compressed<store::Inflater>>(search, next,
-                                                             store::Wrapping::gzip_or_zlib);
-    if (has(0, "\x28\xB5\x2F\xFD") || has(1, "\x2A\x4D\x18"))
-        return std::make_unique<Compressed<store::Unpacker>>(search, next);
-    if (has(0, "PK\x03\x04")) return std::make_unique<Zip>(search, next);
-    if (has(0, "age-encryption.org/") || has(0, "-----BEGIN AGE ENCRYPTED FILE"))
-        return std::make_unique<Encrypted>(search, next);
+    const fs::path name = unwrapped(at.name);
+    if (has(16, bbolt_magic)) return std::make_unique<Database>(search, name);
+    if (has(0, sqlite_magic)) {
+        if (auto first = search.note_found(); !first) return tl::unexpected(first.error());
+        search.kine = name;
+        return std::make_unique<Kept>(search, "state.db");
+    }
+    if (has(0, sqlite_log_magic)) {
+        search.kine_logs.insert(name);
+        return std::make_unique<Kept>(search, "state.db-wal");
+    }
+    if (const Nested next{at.name, at.depth + 1}; at.depth < depth_max) {
+        if (has(257, "ustar")) return std::make_unique<Archive<TarReader>>(search, next.depth);
+        if (has(0, "PK\x03\x04")) return std::make_unique<Archive<ZipReader>>(search, next.depth);
+        if (has(0, "\x1F\x8B") || is_zlib(head))
+            return std::make_unique<Compressed<store::Inflater>>(search, next,
+                                                                 store::Wrapping::gzip_or_zlib);
+        if (has(0, "\x28\xB5\x2F\xFD") || has(1, "\x2A\x4D\x18"))
+            return std::make_unique<Compressed<store::Unpacker>>(search, next);
+        if (has(0, "age-encryption.org/") || has(0, "-----BEGIN AGE ENCRYPTED FILE"))
+            return std::make_unique<Encrypted>(search, next);
+    }
+    if (!head.empty() && name.string().ends_with("-wal") && search.damaged_kine_logs.size() < 100)
+        search.damaged_kine_logs.insert(name);
     return std::make_unique<Ignored>();
 }
 
@@ -397,26 +450,99 @@ Result<void> leave_out(const std::set<std::string>& keys, const fs::path& snapsh
     return writer.finish();
 }
 
+// The -wal of a state.db, also if one of them is compressed; empty: there is none with content.
+fs::path kine_log_beside(const fs::path& backup) {
+    const std::string database = unwrapped(backup);
+    std::vector<std::string> suffixes{backup.lexically_normal().string().substr(database.size()),
+                                      ""};
+    suffixes.insert(suffixes.end(), std::begin(wrapper_suffixes), std::end(wrapper_suffixes));
+    for (const std::string& suffix : suffixes) {
+        const fs::path log = database + "-wal" + suffix;
+        if (std::error_code error; fs::file_size(log, error) > 0 && !error) return log;
+    }
+    return {};
+}
+
+// SQLite would ignore a log that it cannot use.
+Result<void> convert_kine(Search& search) {
+    const fs::path log = search.kine->string() + "-wal";
+    if (search.damaged_kine_logs.contains(log))
+        return damaged("has its last writes in " + log.filename().string() +
+                       ", which is damaged; to do without them, pass the database alone");
+    for (const fs::path& found : search.kine_logs)
+        if (found != log)
+            return damaged("holds " + found.string() + ", which is not the log of " +
+                           search.kine->string() + "; extract the database with its own -wal");
+    auto read = read_kine(search.how.folder / "state.db", search.to, search.how.size_max);
+    return read ? read : damaged(read.error(), "");
+}
+
+Result<void> find_snapshot(const fs::path& backup, Search& search) {
+    const fs::path log = kine_log_beside(backup);
+    // Read in place, where kine may still write to it.
+    if (begins_with(backup, sqlite_magic) &&
+        (log.empty() || (log == backup.string() + "-wal" && begins_with(log, sqlite_log_magic))))
+        return read_kine(backup, search.to, search.how.size_max);
+    File file(search, {backup});
+    if (auto read = read_to_its_end(backup, file); !read) return read;
+    if (!search.found) return damaged("contains no etcd snapshot");
+    if (search.kine == unwrapped(backup) && !log.empty()) {
+        File beside(search, {log});
+        if (auto read = read_to_its_end(log, beside); !read) return read;
+    }
+    if (search.kine) return convert_kine(search);
+    if (search.bare_db && search.wal_folders.size() > 1)
+        return damaged("holds the logs of several members; extract the one you need");
+    return search.unfit.empty() ? Result<void>() : leave_out(search.unfit, search.to);
+}
+
+std::optional<disk::MemberFiles> member_of(const fs::path& backup, const Search& search) {
+    if (!search.bare_db) return std::nullopt;
+    const auto is_in_member = [](const fs::path& db) {
+        return db.filename() == "db" && db.parent_path().filename() == "snap";
+    };
+    const fs::path& folder = search.how.folder;
+    if (*search.bare_db != unwrapped(backup)) {
+        if (search.wal_folders.empty() && !is_in_member(*search.bare_db)) return std::nullopt;
+        return disk::MemberFiles{search.to, folder / "wal", folder / "snap"};
+    }
+    std::error_code error;
+    const fs::path db = unwrapped(fs::canonical(backup, error));
+    if (error) return std::nullopt;  // a pipe
+    const fs::path snap = db.parent_path();
+    if (is_in_member(db)) return disk::MemberFiles{search.to, snap.parent_path() / "wal", snap};
+    for (const fs::path& wal : {snap / "wal", snap})
+        if (const auto segments = disk::wal_segments(wal); segments && !segments->empty())
+            return disk::MemberFiles{search.to, wal, snap};
+    return std::nullopt;
+}
+
 }  // namespace
+
+Result<Unpacked> unpack_backup(const fs::path& backup, const fs::path& to, const Unpacking& how) {
+    std::error_code ignored;
+    fs::remove_all(how.folder, ignored);  // of a command that was killed
+    Search search(to, how);
+    const auto read = find_snapshot(backup, search);
+    if (read) return Unpacked{member_of(backup, search)};
+    fs::remove(to, ignored);  // it may have been complete before the rest was found to be damaged
+    const auto& [kind, what, where] = read.error();
+    if (where.empty()) return refused(what, backup);
+    if (where == "tar" || where == "zip" || where == "zlib" || where == "zstd")
+        return refused("is damaged: " + what, backup);
+    return tl::unexpected(read.error());
+}
 
 Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
                              const fs::path& private_key) {
-    // Read in place, because the newest rows are in the -wal beside it.
-    if (begins_with(backup, sqlite_magic)) return read_kine(backup, to);
-    Search search;
-    search.to = to;
-    search.private_key = private_key;
-    File file(search, 0);
-    auto read = read_to_its_end(backup, file);
-    if (read && !search.found) read = damaged("contains no etcd snapshot");
-    if (read && !search.unfit.empty()) read = leave_out(search.unfit, to);
-    if (read) return {};
-    std::error_code ignored;  // it may have been complete before the rest was found to be damaged
+    const Scratch folder(to.string() + ".unpacked");
+    const auto unpacked = unpack_backup(backup, to, {folder.path(), private_key});
+    if (!unpacked) return tl::unexpected(unpacked.error());
+    if (!unpacked->member) return {};
+    std::error_code ignored;
     fs::remove(to, ignored);
-    const auto& [kind, what, where] = read.error();
-    if (where.empty()) return refused(what, backup);
-    const bool by_format = where == "tar" || where == "zlib" || where == "zstd";
-    return by_format ? refused("is damaged: " + what, backup) : read;
+    return refused(
+        "is the database of a member, and no snapshot; see quorate snapshot create --data", backup);
 }
 
 }  // namespace quorate::revisions

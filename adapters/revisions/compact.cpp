@@ -8,7 +8,6 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/disk/bytes.hpp"
-#include "adapters/pki/pki.hpp"
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
@@ -24,48 +23,18 @@ bool is_of_former_cluster(const disk::DbRecord& record) {
            record.key == "storageVersion";
 }
 
-bool switches_authentication_on(const disk::DbRecord& record) {
-    return record.bucket == "auth" && record.key == "authEnabled" && record.value == "\1";
-}
-
-// Everything but the keys goes on, as far as the new cluster can use it.
-class Rest {
-  public:
-    explicit Rest(SnapshotWriter& writer) : writer_(writer) {}
-
-    void keep(const disk::DbRecord& record) {
-        authenticates_ |= switches_authentication_on(record);
-        knows_agents_ |= record.bucket == "authUsers" && record.key == pki::client_name;
-        if (!is_of_former_cluster(record)) writer_.keep(record);
-    }
-    Compacted finish() {
-        const Compacted done{authenticates_ && !knows_agents_};
-        if (done.authentication_is_off)
-            writer_.keep({"auth", "authEnabled", std::string_view("\0", 1)});
-        return done;
-    }
-
-  private:
-    SnapshotWriter& writer_;
-    bool authenticates_ = false;
-    bool knows_agents_ = false;
-};
-
 }  // namespace
 
-Result<Compacted> leave_former_cluster(const std::filesystem::path& snapshot) {
+Result<void> leave_former_cluster(const std::filesystem::path& snapshot) {
     SnapshotWriter writer(snapshot);
-    Rest rest(writer);
     auto read = disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")
             writer.add(record.key, record.value);
-        else
-            rest.keep(record);
+        else if (!is_of_former_cluster(record))
+            writer.keep(record);
     });
     if (!read) return tl::unexpected(read.error());
-    const Compacted done = rest.finish();
-    if (auto written = writer.finish(); !written) return tl::unexpected(written.error());
-    return done;
+    return writer.finish();
 }
 
 Result<void> Compaction::walk(const disk::SeeRecord& see) const {
@@ -74,14 +43,13 @@ Result<void> Compaction::walk(const disk::SeeRecord& see) const {
     return walked ? Result<void>() : tl::unexpected(walked.error());
 }
 
-Result<Compacted> Compaction::write_without_keys(const std::filesystem::path& to) {
+Result<void> Compaction::write_without_keys(const std::filesystem::path& to) {
     SnapshotWriter writer(to);
-    Rest rest(writer);
     std::unordered_map<std::string, std::size_t> newest;  // the record of each key that exists
     Revision last = from_.served;
     auto read = walk([&](const disk::DbRecord& record) {
         if (record.bucket != "key") {
-            rest.keep(record);
+            if (!is_of_former_cluster(record)) writer.keep(record);
             if (is_compact_revision(record))
                 last.value = std::max(last.value, RecordKey(record.value).place.main);
             return;
@@ -95,12 +63,10 @@ Result<Compacted> Compaction::write_without_keys(const std::filesystem::path& to
         kept_.push_back(!key.deletes);
         if (key.deletes) newest.erase(known);
     });
-    if (!read) return tl::unexpected(read.error());
-    const Compacted done = rest.finish();
+    if (!read) return read;
     if (!from_.ancestry.empty()) writer.keep({ancestry_bucket, ancestry_key, from_.ancestry});
     writer.compact(Revision{last.value + from_.beyond});
-    if (auto written = writer.finish(); !written) return tl::unexpected(written.error());
-    return done;
+    return writer.finish();
 }
 
 Result<void> Compaction::add_keys(const std::filesystem::path& db) const {

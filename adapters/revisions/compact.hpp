@@ -27,19 +27,13 @@ struct ToCompact {
     std::string ancestry = {};           // the record for the new timeline (manifest.hpp)
 };
 
-struct Compacted {
-    // The store used etcd's authentication, and the agents are no user of it, so no replica could
-    // ever join. It is switched off; users and roles are still there.
-    bool authentication_is_off = false;
-};
-
 // Any release restores the result (measured from 3.4.23 to 3.7.3). Keeps all keys in memory.
 class Compaction {
   public:
     explicit Compaction(ToCompact from) : from_(std::move(from)) {}
 
     // First writes a snapshot of everything but the keys. Refused: a file is damaged.
-    Result<Compacted> write_without_keys(const std::filesystem::path& to);
+    Result<void> write_without_keys(const std::filesystem::path& to);
     // Then adds the keys to the database that was restored from it, and does not sync it.
     Result<void> add_keys(const std::filesystem::path& db) const;
 
@@ -52,6 +46,6 @@ class Compaction {
 
 // Prepares a snapshot for a cluster that goes on where another one stops: all revisions and leases
 // stay, and only what belongs to the members of that one goes.
-Result<Compacted> leave_former_cluster(const std::filesystem::path& snapshot);
+Result<void> leave_former_cluster(const std::filesystem::path& snapshot);
 
 }  // namespace quorate::revisions

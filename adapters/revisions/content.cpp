@@ -48,15 +48,45 @@ class NewestRecords {
     std::vector<Record> all_;
 };
 
+constexpr std::string_view objects_prefix = "/registry/";
+
 // "pods" for /registry/pods/default/a, "widgets.example.com" for /registry/example.com/widgets/a.
 std::string kind_of(std::string_view key) {
-    constexpr std::string_view registry = "/registry/";
-    if (!key.starts_with(registry)) return "other keys";
-    key.remove_prefix(registry.size());
+    key.remove_prefix(objects_prefix.size());
     const std::string_view first = key.substr(0, key.find('/'));
     if (first.find('.') == std::string_view::npos) return std::string(first);
     key.remove_prefix(std::min(first.size() + 1, key.size()));
     return std::string(key.substr(0, key.find('/'))) + "." + std::string(first);
+}
+
+// "/service/" for /service/a/leader.
+std::string prefix_of(std::string_view key, const std::map<std::string, Changes>& known) {
+    constexpr std::size_t rows_max = 100;  // each key could have a prefix of its own
+    const std::size_t slash = std::min(key.find('/', 1), key.rfind('/'));
+    const std::string prefix(slash == std::string_view::npos ? "" : key.substr(0, slash + 1));
+    return !prefix.empty() && (known.size() < rows_max || known.contains(prefix)) ? prefix
+                                                                                  : "other keys";
+}
+
+void list_key(KeyChanges& keys, std::string_view key, KeyChange::What what) {
+    ++keys.count;
+    keys.first.insert({std::string(key), what});
+    if (keys.first.size() > KeyChanges::listed_max) keys.first.erase(std::prev(keys.first.end()));
+}
+
+void count_change(Comparison& comparison, std::string_view key, KeyChange::What what) {
+    const bool is_object = key.starts_with(objects_prefix);
+    Changes& of = comparison.by_kind[is_object ? kind_of(key) : prefix_of(key, comparison.by_kind)];
+    ++(what == KeyChange::What::lost   ? of.lost
+       : what == KeyChange::What::back ? of.back
+                                       : of.older);
+    if (!is_object) list_key(comparison.other_keys, key, what);
+}
+
+// The lease of a record and the checksum of its value: either may name the holder of a lock.
+using LockHolder = std::pair<std::int64_t, std::uint32_t>;
+LockHolder holder_of(std::string_view record) {
+    return {lease_of(record), disk::crc32c(0, user_value(record))};
 }
 
 // The API server puts "k8s:enc:aescbc:v1:key1:" before what it encrypted
@@ -141,12 +171,22 @@ Result<LogHash> read_log_hash(const std::filesystem::path& db) {
 }
 
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
-                                   const std::filesystem::path& today) {
+                                   const std::filesystem::path& today, AuthStep step) {
+    using enum KeyChange::What;
     const auto then = live_records(snapshot);
     if (!then) return tl::unexpected(then.error());
     const auto now = live_records(today);
     if (!now) return tl::unexpected(now.error());
+    const auto users_then = read_users(snapshot);
+    if (!users_then) return tl::unexpected(users_then.error());
+    const auto users_now = read_users(today);
+    if (!users_now) return tl::unexpected(users_now.error());
+    const Users restored = after_step(*users_then, step);
     Comparison comparison;
+    comparison.users = compare_users(restored, *users_now);
+    comparison.authentication = restored.enabled;
+    comparison.authentication_today = users_now->enabled;
+    std::map<std::uint64_t, LockHolder> holders;  // of keys with a lease that were changed since
     const auto is_live = [](const NewestRecords::Record* record, const RecordKey& key) {
         return record != nullptr && record->place == key.place;
     };
@@ -160,16 +200,22 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
         if (const std::string_view name = user_key(value); name.starts_with(bootstrap))
             comparison.k3s_tokens.emplace(name.substr(bootstrap.size()));
         const NewestRecords::Record* successor = find(*now, hash);
+        if (successor != nullptr && successor->content == record->content) return;
+        count_change(comparison, user_key(value), successor == nullptr ? back : older);
+        if (lease_of(value) == 0 || user_key(value).starts_with(objects_prefix)) return;
         if (successor == nullptr)
-            ++comparison.by_kind[kind_of(user_key(value))].back;
-        else if (successor->content != record->content)
-            ++comparison.by_kind[kind_of(user_key(value))].older;
+            list_key(comparison.locks, user_key(value), back);
+        else
+            holders[hash] = holder_of(value);
     });
     if (!read) return tl::unexpected(read.error());
     read = each_record(today, [&](const RecordKey& key, std::string_view value) {
         const std::uint64_t hash = disk::fnv1a64(user_key(value));
-        if (is_live(find(*now, hash), key) && find(*then, hash) == nullptr)
-            ++comparison.by_kind[kind_of(user_key(value))].lost;
+        if (!is_live(find(*now, hash), key)) return;
+        if (find(*then, hash) == nullptr) count_change(comparison, user_key(value), lost);
+        if (const auto held = holders.find(hash);
+            held != holders.end() && held->second != holder_of(value))
+            list_key(comparison.locks, user_key(value), older);
     });
     if (!read) return tl::unexpected(read.error());
     return comparison;

@@ -7,9 +7,11 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/revisions/log_hash.hpp"
+#include "adapters/revisions/users.hpp"
 #include "core/base/ids.hpp"
 #include "core/rules/stored_backup.hpp"
 
@@ -36,8 +38,31 @@ struct Changes {
     std::uint64_t older = 0;  // changed since
 };
 
+struct KeyChange {
+    enum class What : std::uint8_t { lost, back, older };
+
+    std::string key;
+    What what = What::lost;
+    auto operator<=>(const KeyChange&) const = default;
+};
+
+struct KeyChanges {
+    static constexpr std::size_t listed_max = 20;
+
+    std::uint64_t count = 0;
+    std::set<KeyChange> first;  // by name
+};
+
 struct Comparison {
-    std::map<std::string, Changes> by_kind;  // "pods", "widgets.example.com"; only those with any
+    // "pods", "widgets.example.com", and outside of /registry a prefix such as "/service/"; only
+    // those with any.
+    std::map<std::string, Changes> by_kind;
+    KeyChanges other_keys;  // those outside of /registry
+    // Of these, the ones with a lease that return, or get back another value or lease.
+    KeyChanges locks;
+    std::vector<UserChange> users;
+    bool authentication = false;  // is on after the restore
+    bool authentication_today = false;
     // The providers and keys by which the API server encrypted objects of the snapshot, such as
     // "aescbc key1": without them it cannot read these.
     std::set<std::string> encrypted_by;
@@ -46,8 +71,9 @@ struct Comparison {
     std::set<std::string> k3s_tokens;
 };
 
-// Takes 32 bytes of memory for each record of both.
+// `step`: that the restore takes. Takes 32 bytes of memory for each record of both.
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
-                                   const std::filesystem::path& today);
+                                   const std::filesystem::path& today,
+                                   AuthStep step = AuthStep::keep);
 
 }  // namespace quorate::revisions

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +16,7 @@
 #include "adapters/base/sha256.hpp"
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/lease_times.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/tail.hpp"
@@ -28,12 +31,6 @@ using Json = nlohmann::json;
 constexpr std::size_t sha256_size = 32;
 // It is written after 10 MiB of events by default, and read into memory.
 constexpr std::size_t delta_max = std::size_t{1} << 30;
-
-// The backup does not say how long a lease lasts. An API server keeps its events for an hour, and
-// its own address for 15 s (kubernetes pkg/controlplane/instance.go DefaultEndpointReconcilerTTL).
-Span lease_time_of(const std::string& key) {
-    return key.starts_with("/registry/masterleases/") ? seconds(15) : hours(1);
-}
 
 struct Part {
     std::string object;
@@ -151,20 +148,55 @@ class Applying {
         return {};
     }
 
+    // The keys that exist at the end with a lease whose time was guessed, and that lease.
+    const std::map<std::string, std::int64_t>& guessed() const { return guessed_; }
+
   private:
     void add(etcd::Change change) {
         number_ = change.revision == revision_ ? number_ + 1 : 0;
         revision_ = change.revision;
         change.number = number_;
-        if (change.lease != 0) leases_[change.lease] = lease_time_of(change.key);
+        const auto usual = lease_time_in_kubernetes(change.key);
+        if (change.lease != 0) leases_[change.lease] = usual.value_or(unknown_lease_time);
+        if (change.lease != 0 && !usual)
+            guessed_[change.key] = change.lease;
+        else
+            guessed_.erase(change.key);
         merge_.add(change);
     }
 
     Merge& merge_;
     LeaseTimes& leases_;
+    std::map<std::string, std::int64_t> guessed_;
     Revision revision_;
     std::int64_t number_ = 0;
 };
+
+// What the changes after the full snapshot `base` do not record.
+Result<std::vector<Loss>> losses_of_deltas(const fs::path& base,
+                                           std::map<std::string, std::int64_t> guessed) {
+    std::set<std::int64_t> known;
+    bool has_users = false;
+    auto walked = disk::walk_db_without(base, "key", [&](const disk::DbRecord& record) {
+        if (record.bucket == "lease") known.insert(granted_lease(record.value).id);
+        has_users |= record.bucket == "authUsers" || record.bucket == "authRoles";
+    });
+    if (!walked) return tl::unexpected(walked.error());
+    std::erase_if(guessed, [&](const auto& key) { return known.contains(key.second); });
+    std::vector<Loss> losses;
+    if (has_users)
+        losses.push_back({LossKind::users,
+                          "has etcd's users and roles only as of its last full snapshot, so later "
+                          "changes of them would be missing"});
+    if (!guessed.empty())
+        losses.push_back(
+            {LossKind::lease_times, "does not record how long the lease of " +
+                                        guessed.begin()->first.substr(0, 200) +
+                                        (guessed.size() == 1 ? "" : " and those of other keys") +
+                                        " should last, so such a lease would get " +
+                                        std::to_string(unknown_lease_time.us / 1'000'000) + " s"});
+    return losses;
+}
 
 // The files that follow the revision without a gap.
 std::vector<Part> chain_after(std::vector<Part> deltas, Revision reached) {
@@ -224,6 +256,9 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
             if (auto taken = applying.take(*text, delta); !taken)
                 return tl::unexpected(taken.error());
         }
+        auto losses = losses_of_deltas(base.path(), applying.guessed());
+        if (!losses) return damaged_object(losses.error(), full.object);
+        done.losses = std::move(*losses);
         if (auto finished = merge.finish(leases); !finished)
             return damaged_object(finished.error(), full.object);
     }

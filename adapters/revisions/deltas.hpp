@@ -10,6 +10,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/store/object_store.hpp"
 #include "core/base/ids.hpp"
+#include "core/rules/losses.hpp"
 
 namespace quorate::revisions {
 
@@ -19,11 +20,12 @@ struct FromDeltas {
     std::string full;   // the object it begins with
     Revision revision;  // that the changes reach
     std::string note;   // what cannot be used; empty: all was
+    std::vector<Loss> losses = {};
 };
 
 // Writes the plain snapshot of etcd as it would have been taken after the last change that follows
-// without a gap. Leases return with the time that Kubernetes gives them, because theirs is not in
-// the backup. Refused: no full one can be used.
+// without a gap. The time of a lease after the full one is not in the backup (lease_times.hpp).
+// Refused: no full one can be used.
 Result<FromDeltas> fetch_with_deltas(store::ObjectStore& store, const std::filesystem::path& to);
 
 }  // namespace quorate::revisions

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/files.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::revisions {
@@ -24,6 +25,23 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
     if (found == "ok") return {};
     return refused(
         "the file is damaged, or its state.db-wal was copied at a different time: " + found, file);
+}
+
+// A small file can describe rows without end: by a view, a computed column or a long default.
+Result<void> check_size(sql::Connection& database, const fs::path& file, const fs::path& to,
+                        Bytes size_max) {
+    bool is_computed = false;
+    auto listed = database.run("PRAGMA table_xinfo(kine)", [&](const sql::Row& column) {
+        is_computed |= column.number(6) != 0;
+    });
+    if (!listed) return listed;
+    if (is_computed) return refused("its table kine has a computed column", file);
+    const auto size = database.number("SELECT sum(length(name)) + total(length(value)) FROM kine");
+    if (!size) return tl::unexpected(size.error());
+    if (static_cast<std::uint64_t>(*size) > size_max.value)
+        return refused("its rows have more than " + std::to_string(size_max.value >> 20) + " MiB",
+                       file);
+    return check_room(to, static_cast<std::uint64_t>(*size));
 }
 
 // Writes one batch of changes on another thread while the next one is read.
@@ -66,9 +84,11 @@ class BatchWriter {
 };
 
 // All is read at one moment, also while kine writes.
-Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to) {
+Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to,
+                       Bytes size_max) {
     if (auto begun = database.run(database.dialect().begin); !begun) return begun;
     if (auto whole = check_whole(database, file); !whole) return whole;
+    if (auto fits = check_size(database, file, to, size_max); !fits) return fits;
     const auto newest = database.number(database.dialect().newest_id);
     if (!newest) return tl::unexpected(newest.error());
     SnapshotWriter writer(to, disk::Sync::follows);
@@ -107,10 +127,10 @@ KineLog KineCopy::end() && {
     return std::move(log_);
 }
 
-Result<void> read_kine(const fs::path& file, const fs::path& to) {
+Result<void> read_kine(const fs::path& file, const fs::path& to, Bytes size_max) {
     auto database = sql::open_sqlite(file, sql::Access::read);
     if (!database) return tl::unexpected(database.error());
-    auto read = read_rows(**database, file, to);
+    auto read = read_rows(**database, file, to, size_max);
     if (!read && read.error().where == file)
         return refused("cannot be read as a kine database: " + read.error().what, file);
     return read;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <filesystem>
+#include <limits>
 
 #include "adapters/base/result.hpp"
 #include "adapters/revisions/kine_log.hpp"
@@ -13,8 +14,9 @@ namespace quorate::revisions {
 
 // `database`: of SQLite, with its -wal beside it. It is only read, and kine may run. Leases have
 // their full time again, because kine does not store when they end. Refused: it is damaged, or no
-// database of kine.
-Result<void> read_kine(const std::filesystem::path& database, const std::filesystem::path& to);
+// database of kine, or its rows have more than `size_max`.
+Result<void> read_kine(const std::filesystem::path& database, const std::filesystem::path& to,
+                       Bytes size_max = Bytes{std::numeric_limits<std::uint64_t>::max()});
 
 // The same from an open connection, in one or more passes.
 class KineCopy {

@@ -2,5 +2,6 @@ adapters_revisions = static_library('adapters_revisions', 'archive.cpp', 'compac
   'record.cpp', 'retention.cpp', 'schedule.cpp', 'snapshot.cpp', 'snapshot_writer.cpp', 'spool.cpp', 'tail.cpp', 'tail_writer.cpp', 'tar_reader.cpp', 'trailer.cpp',
   'deletion.cpp', 'kube_object.cpp', 'candidates.cpp',
   'partial_restore.cpp',
+  'users.cpp', 'zip_reader.cpp',
   include_directories: root, link_with: [adapters_clock, adapters_disk, adapters_etcd, adapters_pki, adapters_sql, adapters_store, core_rules],
   dependencies: json, override_options: together)

@@ -119,6 +119,9 @@ Result<void> TarReader::begin_entry() {
     const auto size = number_of(header, size_field);
     if (!size || !is_whole(header)) return refused("an archive entry is damaged", of_tar);
     const char type = header[type_at];
+    // Skipped, it could be the log of a database.
+    if (type == 'S')
+        return refused("is a tar archive with a sparse file; unpack all of it first", "");
     kind_ = type == '0' || type == '\0' ? Kind::file
             : type == 'L'               ? Kind::long_name
             : type == 'x'               ? Kind::attributes

@@ -25,6 +25,9 @@ struct Dialect {
     std::vector<std::string> reopen;
     std::string is_closed;  // counts what `close` has made
 
+    // Gives 1 on a server that only copies another one. Empty: there are no such servers.
+    std::string is_standby;
+
     // Fail, with the next step, when this user could not both close and reopen the table.
     std::vector<std::string> check_rights;
 };

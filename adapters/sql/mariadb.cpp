@@ -36,6 +36,7 @@ const Dialect& mariadb_dialect() {
         one.is_closed =
             "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = database() "
             "AND trigger_name LIKE 'quorate_closed_to_%'";
+        one.is_standby = "SELECT concat(@@global.read_only) NOT IN ('0', 'OFF')";
         return one;
     }();
     return dialect;

@@ -60,6 +60,7 @@ const Dialect& postgres_dialect() {
         one.is_closed =
             "SELECT count(*) FROM pg_trigger WHERE tgrelid = 'kine'::regclass AND tgname = "
             "'quorate_closed'";
+        one.is_standby = "SELECT pg_is_in_recovery()::int";
         one.check_rights = {check_owner};
         return one;
     }();

@@ -84,6 +84,11 @@ class Sqlite final : public Connection {
         database_.reset(opened);
         if (code != SQLITE_OK) return failure();
         sqlite3_busy_timeout(opened, busy_ms);
+        // The file may be anyone's, and a view or a virtual table could give rows without end.
+        sqlite3_db_config(opened, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
+        sqlite3_db_config(opened, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
+        sqlite3_db_config(opened, SQLITE_DBCONFIG_ENABLE_VIEW, 0, nullptr);
+        sqlite3_drop_modules(opened, nullptr);
         opened_ = inode();
         return {};
     }

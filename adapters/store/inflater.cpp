@@ -49,6 +49,7 @@ struct Inflater::Parts {
     std::vector<Bytef> out = std::vector<Bytef>(piece);
     bool ready = false;
     bool ended = false;
+    std::size_t unused = 0;
 };
 
 Inflater::Inflater(Wrapping wrapping, Sink to)
@@ -57,7 +58,7 @@ Inflater::~Inflater() = default;
 
 Result<void> Inflater::write(std::string_view bytes) {
     if (!parts_->ready) return refused("not enough memory to decompress", place);
-    while (!bytes.empty()) {
+    for (parts_->unused = bytes.size(); !bytes.empty(); parts_->unused = bytes.size()) {
         if (parts_->ended) {
             if (!parts_->may_go_on || bytes.front() != first_of_gzip) return {};
             ::inflateReset(&parts_->stream);
@@ -72,6 +73,8 @@ Result<void> Inflater::write(std::string_view bytes) {
     }
     return {};
 }
+
+std::size_t Inflater::unused() const { return parts_->unused; }
 
 Result<void> Inflater::finish() {
     if (!parts_->ended) return refused("the compressed data is truncated", place);

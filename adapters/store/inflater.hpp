@@ -1,6 +1,7 @@
 // Reads what gzip, zlib and zip compress.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -23,6 +24,8 @@ class Inflater {
     Result<void> write(std::string_view bytes);
     // Refused: the end is missing.
     Result<void> finish();
+    // How many bytes of the last write came after the end.
+    std::size_t unused() const;
 
   private:
     struct Parts;

@@ -53,6 +53,16 @@ constexpr std::pair<const char*, const char*> former_sections[] = {
     {"storage",                             "controlPlane.statefulSet.persistence.volumeClaim"},
     {"etcd",                                "controlPlane.backingStore.etcd.deploy"},
 };
+// The other sections of the four charts that today's syntax does not have.
+constexpr const char* former_other_sections[] = {
+    "affinity", "annotations", "api", "autoDeletePersistentVolumeClaims", "centralAdmission", "controller",
+    "coredns", "defaultImageRegistry", "enableHA", "fallbackHostDns", "fsGroup", "globalAnnotations",
+    "headless", "hostpathMapper", "ingress", "init", "isolation", "job", "labels", "mapServices",
+    "monitoring", "multiNamespaceMode", "nodeSelector", "openshift", "podAnnotations",
+    "podDisruptionBudget", "podLabels", "podSecurityContext", "priorityClassName", "proxy", "replicas",
+    "scheduler", "securityContext", "serverToken", "k3sToken", "service", "serviceAccount", "tolerations",
+    "vcluster", "volumeClaimTemplates", "volumes", "workloadServiceAccount",
+};
 // clang-format on
 
 std::string flag_name(const std::string& argument) {
@@ -114,6 +124,12 @@ class Conversion {
                 set(key.path, key.now, *value);
             else if (*value == true)
                 set(key.path, key.now, key.value);
+        }
+        // Not among the former keys: in a new file it is a mistake with a hint of its own.
+        if (const json* replicas = document_.find("replicas");
+            replicas != nullptr && !taken_.contains("syncer.replicas")) {
+            taken_.insert("replicas");
+            set("replicas", "controlPlane.statefulSet.highAvailability.replicas", *replicas);
         }
         each_flag(document_, [&](const Path& path, const std::string& argument, const Path& now) {
             taken_.insert(path);
@@ -177,12 +193,21 @@ class Conversion {
     std::set<Path> taken_;
 };
 
+// Today it has only the directions; then it had a section for each kind of object.
+bool has_former_sync(const Document& document) {
+    const json* sync = document.find("sync");
+    return sync != nullptr && sync->is_object() &&
+           sync->size() > sync->count("toHost") + sync->count("fromHost");
+}
+
 }  // namespace
 
 Result<Converted> convert(std::string_view text, std::string_view where) {
     const auto document = parse_yaml(text, where);
     if (!document) return tl::unexpected(document.error());
-    if (!former_in(*document))
+    const auto has = [&](const char* section) { return document->find(section) != nullptr; };
+    if (!former_in(*document) && std::ranges::none_of(former_other_sections, has) &&
+        !has_former_sync(*document))
         return Converted{std::string(text),
                          {std::string(where) + ": already uses the current syntax"}};
     return Conversion(*document, where).run();

@@ -21,6 +21,8 @@ std::string_view word_of(LossKind kind) {
             return "v2-keys";
         case LossKind::log:
             return "log";
+        case LossKind::lease_times:
+            return "lease-times";
     }
     return {};
 }
@@ -49,6 +51,14 @@ std::optional<Consent> consent_of(std::string_view words) {
         consent.push_back(*kind);
     }
     return consent;
+}
+
+std::vector<Loss> loss_of_v2_keys(std::optional<std::uint64_t> keys) {
+    if (keys == std::uint64_t{0}) return {};
+    const std::string has = !keys        ? "may have keys"
+                            : *keys == 1 ? "has 1 key"
+                                         : "has " + std::to_string(*keys) + " keys";
+    return {{LossKind::v2_keys, has + " of etcd's v2 API, which cannot be carried over"}};
 }
 
 std::vector<Loss> without_consent(const std::vector<Loss>& losses, const Consent& consent) {

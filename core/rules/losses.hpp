@@ -15,10 +15,11 @@ enum class LossKind : std::uint8_t {
     authentication,  // it was on, and will be off
     v2_keys,         // those of etcd's v2 API, which are not in its database
     log,             // writes that are only in the log beside a database
+    lease_times,     // how long a lease lasts
 };
 
 inline constexpr LossKind loss_kinds[] = {LossKind::users, LossKind::authentication,
-                                          LossKind::v2_keys, LossKind::log};
+                                          LossKind::v2_keys, LossKind::log, LossKind::lease_times};
 
 struct Loss {
     LossKind kind = LossKind::users;
@@ -39,6 +40,9 @@ std::optional<LossKind> loss_kind_of(std::string_view word);
 std::string words_of(const Consent& consent);
 // The reverse; spaces separate words too. nullopt: a word is no kind.
 std::optional<Consent> consent_of(std::string_view words);
+
+// `keys`: of the v2 API in a source; nullopt: not known. Returns no loss or one.
+std::vector<Loss> loss_of_v2_keys(std::optional<std::uint64_t> keys);
 
 // The losses that forbid the move, in their order; none: it may go on.
 std::vector<Loss> without_consent(const std::vector<Loss>& losses, const Consent& consent);

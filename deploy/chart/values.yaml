@@ -228,3 +228,4 @@ quorate:
     # creates <release>-certs.
     certificates: ""
     abandoned: false  # let the embedded etcd start without the deployed etcd's data
+    giveUp: ""  # what its migration may lose, such as v2-keys; the pod's log names it

@@ -92,4 +92,15 @@ test('e2e-upgrade', e2e_tests,
   is_parallel: true,
   timeout: 1500)
 
+# Users, v2 keys and logs on every path by which data moves.
+whole_data = executable('whole_data', 'whole_data_test.cpp',
+  include_directories: root, link_with: [e2e_support, adapters_host], dependencies: [gtest_main_optimized, json, threads])
+foreach release : ['3.4', '3.5', '3.6', '3.7']
+  test('e2e-whole-data-' + release, whole_data,
+    suite: release == '3.6' ? ['e2e'] : ['e2e', 'long'],
+    env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 900)
+endforeach
+
 subdir('hostile')

@@ -326,10 +326,7 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
     begin_from(cluster, plain);
     EXPECT_EQ(get(cluster, "a"), "value");
     EXPECT_EQ(etcdctl(cluster, "user get root").status, 0) << "users are kept";
-
-    for (const char* words : {"user add 'quorate client' --no-password",
-                              "user grant-role 'quorate client' root", "auth enable"})
-        ASSERT_EQ(etcdctl(cluster, words).status, 0) << words;
+    EXPECT_NE(etcdctl(cluster, "--user root:wrong get a").status, 0) << "authentication stays on";
     cluster.scale(2);
     cluster.await_steady(2);
 }

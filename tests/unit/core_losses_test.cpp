@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "core/rules/authentication.hpp"
 #include "core/rules/losses.hpp"
 
 namespace quorate {
@@ -26,6 +27,38 @@ TEST(Losses, NoWordAgreesToEverything) { EXPECT_EQ(consent_of("users,all"), std:
 TEST(Losses, AKindIsNamedOnce) {
     EXPECT_EQ(words_of({LossKind::log, LossKind::users, LossKind::log}), "users,log");
 }
+
+TEST(Losses, V2KeysThatCannotBeCountedAreALoss) {
+    EXPECT_TRUE(loss_of_v2_keys(0).empty());
+    EXPECT_EQ(loss_of_v2_keys(std::nullopt).size(), 1U);
+    EXPECT_TRUE(loss_of_v2_keys(20).at(0).text.starts_with("has 20 keys"));
+}
+
+TEST(Authentication, GoesOffOnlyWithConsent) {
+    for (const AgentsUser agents :
+         {AgentsUser::missing, AgentsUser::without_root, AgentsUser::root})
+        for (unsigned bits = 0; bits < 8; ++bits) {
+            const AuthFacts facts{(bits & 1) != 0, agents, (bits & 2) != 0, (bits & 4) != 0};
+            const bool ends_on = facts.enabled && auth_step(facts) != AuthStep::switch_off;
+            const bool goes_off = (facts.enabled || facts.enabled_today) && !ends_on;
+            EXPECT_EQ(without_consent(losses_of(facts), {LossKind::users}).size(),
+                      goes_off ? 1U : 0U)
+                << bits;
+        }
+}
+
+TEST(Authentication, AMissingUserOfTheAgentsIsAdded) {
+    const AuthFacts facts{.enabled = true, .agents = AgentsUser::missing};
+    EXPECT_EQ(auth_step(facts), AuthStep::admit_agents);
+    EXPECT_TRUE(losses_of(facts).empty());
+}
+
+TEST(Authentication, AUserThatWasLimitedBecomesRootOnlyWithConsent) {
+    EXPECT_EQ(losses_of({.enabled = true, .agents = AgentsUser::without_root}).at(0).kind,
+              LossKind::users);
+}
+
+TEST(Authentication, ThatIsOffGetsNoUser) { EXPECT_EQ(auth_step({}), AuthStep::keep); }
 
 }  // namespace
 }  // namespace quorate

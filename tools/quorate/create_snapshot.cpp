@@ -6,6 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/manifest.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/output.hpp"
 #include "tools/quorate/prune.hpp"
@@ -46,6 +47,11 @@ Exit create_snapshot(const NewSnapshotArguments& arguments, const std::filesyste
                     member.error());
     const auto protection = protection_of(*member, arguments.public_keys);
     if (!protection) return fail(Exit::usage, protection.error());
+    if (const auto& port = member->port) {
+        const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*port, seconds(30)));
+        if (auto agreed = check_consent(losses, arguments.give_up, port->url); !agreed)
+            return fail(Exit::refused, agreed.error());
+    }
     const Instant began = clock::since_boot();
     const auto made = member->client ? revisions::take_snapshot(*member->client, member->origin,
                                                                 **store, workplace, *protection)

@@ -17,6 +17,7 @@ struct NewSnapshotArguments {
     std::string keep;
     std::vector<std::string> public_keys;
     std::string output = "text";
+    Consent give_up;
 };
 
 inline constexpr const char* store_help =

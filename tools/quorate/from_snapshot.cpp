@@ -21,6 +21,7 @@
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_file.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -165,11 +166,13 @@ Result<Fetched> fetch_deltas(store::ObjectStore& store, const Source& source, co
     const auto sha256 = revisions::read_trailer(to);
     if (!sha256) return tl::unexpected(sha256.error());
     if (auto same = check_unchanged(source, *sha256); !same) return tl::unexpected(same.error());
-    return Fetched{
+    Fetched fetched{
         done->full + " and the changes up to revision " + std::to_string(done->revision.value),
         {},
         {},
         *sha256};
+    fetched.losses = done->losses;
+    return fetched;
 }
 
 Result<Bytes> size_of(const fs::path& file) {
@@ -183,7 +186,10 @@ Result<Bytes> check_file(const fs::path& file, const Source& source) {
     if (auto one = check_has_no_choice(source, "is a file"); !one)
         return tl::unexpected(one.error());
     const Scratch plain(scratch_path(workplace_of(source), "check"));
-    if (auto unpacked = revisions::unpack_snapshot(file, plain.path(), source.private_key);
+    const Scratch folder(plain.path().string() + ".unpacked");
+    const Bytes size_max = revisions::backup_size_max(source.quota);
+    if (auto unpacked = revisions::unpack_backup(file, plain.path(),
+                                                 {folder.path(), source.private_key, size_max});
         !unpacked)
         return tl::unexpected(unpacked.error());
     const auto content = revisions::read_content(plain.path());
@@ -310,13 +316,11 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
     if (const auto file = file_of(source)) {
         if (auto one = check_has_no_choice(source, "is a file"); !one)
             return tl::unexpected(one.error());
-        if (auto unpacked = revisions::unpack_snapshot(*file, to, source.private_key); !unpacked)
-            return tl::unexpected(unpacked.error());
-        const auto sha256 = revisions::read_trailer(to);
-        if (!sha256) return tl::unexpected(sha256.error());
-        if (auto same = check_unchanged(source, *sha256); !same)
+        auto fetched = fetch_file(*file, source, to);
+        if (!fetched) return fetched;
+        if (auto same = check_unchanged(source, fetched->sha256); !same)
             return tl::unexpected(same.error());
-        return Fetched{source.place, {}, {}, *sha256, {}, {}, {}, source.ancestry};
+        return fetched;
     }
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());

@@ -5,7 +5,7 @@
 namespace quorate::cli {
 namespace {
 
-constexpr std::string_view how_to_agree = "; to accept that, ";
+constexpr std::string_view how_to_agree = "; to accept the loss, ";
 constexpr std::string_view by_option = "add --give-up ";
 
 }  // namespace

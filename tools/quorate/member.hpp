@@ -4,22 +4,26 @@
 #include <filesystem>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/etcd/v2_keys.hpp"
 #include "adapters/local/layout.hpp"
 #include "adapters/revisions/snapshot.hpp"
+#include "core/rules/losses.hpp"
 
 namespace quorate::cli {
 
 struct ServingMember {
     revisions::Origin origin;
-    std::shared_ptr<etcd::Client> client;    // null: it does not run
-    std::filesystem::path snapshot = {};     // then a plain one of it
-    std::filesystem::path signing_key = {};  // the file of the cluster's key; it may be missing
+    std::shared_ptr<etcd::Client> client;       // null: it does not run
+    std::filesystem::path snapshot = {};        // then a plain one of it
+    std::filesystem::path signing_key = {};     // the file of the cluster's key; it may be missing
+    std::optional<etcd::ClientPort> port = {};  // nullopt: no one else uses it
 };
 
 // HOST:DIRECTORY, as the backups of the cluster in this directory name it.
@@ -51,8 +55,15 @@ Result<ServingMember> member_at(const std::string& url, const std::filesystem::p
 // The data directory of an etcd that does not run, or a replica's volume, with all of its log: it
 // is copied to `scratch`, and an etcd of one member runs there as long as the client exists.
 // If that asks for a user, only the snapshot is returned. `etcd`: the program; empty: the one in
-// PATH. Refused: there is no data, or an etcd uses it.
+// PATH. Refused: there is no data, an etcd uses it, or one of losses_of_files() lacks consent.
 Result<ServingMember> member_of_files(const std::filesystem::path& data, const std::string& etcd,
-                                      const std::filesystem::path& scratch);
+                                      const std::filesystem::path& scratch,
+                                      const Consent& consent = {});
+
+// The same for a copy that is in `scratch`/data already. Its origin is not known.
+Result<ServingMember> member_of_copy(const std::string& etcd, const std::filesystem::path& scratch);
+
+// What no snapshot of this data directory has.
+Result<std::vector<Loss>> losses_of_files(const std::filesystem::path& data);
 
 }  // namespace quorate::cli

@@ -18,6 +18,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/interrupted.hpp"
 #include "tools/quorate/json_text.hpp"
@@ -53,6 +54,9 @@ Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span
     if (!is_switching(state) && state.phase != MigrationPhase::done)
         if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok)
             return open;
+    if (!aborts && !is_switching(state))
+        if (const auto agreed = agreed_losses(**source, state.source.give_up); !agreed)
+            return fail(exit_of(agreed.error(), Exit::failed), agreed.error());
     const Exit ended = run_migration_command(layout, state, aborts, **source, timeout, then);
     if (is_under_way(state)) std::cerr << render(interrupted_migration(state, in_dir(layout)));
     return ended;
@@ -114,6 +118,8 @@ Exit apply(const MigrateArguments& arguments) {
     if (auto unused = must_have_no_client_writes(layout, *state); !unused)
         return fail(Exit::refused, unused.error());
     state->then = arguments.then;
+    for (const LossKind kind : arguments.source.give_up)
+        state->source.give_up.push_back(kind);
     return drive(layout, *state, false, *timeout, arguments.then);
 }
 
@@ -239,6 +245,7 @@ void add_migrate(const Verb& program) {
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.add_option("--then", arguments->then,
                        "command that starts the control plane with the new etcd, run at the end");
+    add_give_up(applied, arguments->source.give_up);
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });

@@ -8,6 +8,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/kine_writer.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/member.hpp"
 #include "tools/quorate/render.hpp"
@@ -20,6 +21,7 @@ struct BackArguments {
     std::string dir = default_dir();
     std::string to;
     std::string format = "sqlite";
+    Consent give_up;
 };
 
 void print_written(const std::string& to, std::uint64_t keys, Revision revision, const char* use) {
@@ -51,6 +53,19 @@ Result<Revision> back_to_etcd(const std::filesystem::path& copy, const std::stri
     return content->revision;
 }
 
+Result<void> agree_to_export(const BackArguments& arguments, const ServingMember& member,
+                             const std::filesystem::path& copy) {
+    std::vector<Loss> losses = loss_of_v2_keys(etcd::count_v2_keys(*member.port, ask_deadline));
+    const auto users = revisions::read_users(copy);
+    if (!users) return tl::unexpected(users.error());
+    if (arguments.format == "sqlite" && !users->are_none())
+        losses.push_back({LossKind::users, "has users or roles of etcd, and kine has none"});
+    if (arguments.format == "sqlite" && users->enabled)
+        losses.push_back(
+            {LossKind::authentication, "has authentication on, which kine cannot have"});
+    return check_consent(losses, arguments.give_up, "the cluster");
+}
+
 Exit back(const BackArguments& arguments) {
     const local::Layout layout = home_at(arguments.dir);
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
@@ -61,6 +76,8 @@ Exit back(const BackArguments& arguments) {
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member->client, layout.root());
     if (auto copied = source->copy(copy.path()); !copied) return fail(Exit::failed, copied.error());
+    if (auto agreed = agree_to_export(arguments, *member, copy.path()); !agreed)
+        return fail(exit_of(agreed.error(), Exit::failed), agreed.error());
     const auto written = arguments.format == "sqlite" ? back_to_kine(copy.path(), arguments.to)
                                                       : back_to_etcd(copy.path(), arguments.to);
     if (!written)
@@ -85,6 +102,7 @@ void add_migrate_back(const Verb& migrate) {
                     "sqlite: a state.db for kine; snapshot: for any etcd")
         .one_of({"sqlite", "snapshot"})
         .show_default();
+    add_give_up(verb, arguments->give_up);
     verb.runs([arguments] { return back(*arguments); });
 }
 

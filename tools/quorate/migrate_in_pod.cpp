@@ -4,11 +4,14 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/survey.hpp"
 #include "adapters/revisions/kine.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/migration_source.hpp"
 #include "tools/quorate/render.hpp"
 
 namespace quorate::cli {
@@ -78,7 +81,7 @@ class PodMigration {
                  "is no longer needed, rename it to state.db.abandoned");
         if (!deployed) return {};
         // A restart must not need it.
-        const auto source = open(*deployed);
+        const auto source = open(*deployed, {});
         if (!source) return {};
         const auto closed = (*source)->is_closed();
         if (!closed || *closed) return {};
@@ -123,25 +126,30 @@ class PodMigration {
     }
 
     Result<void> take_etcd(const DeployedEtcd& deployed) {
-        const auto source = open(deployed);
+        const Scratch scratch(disk::workplace(place_.volume) / "migration");
+        const auto source = open(deployed, scratch.path());
         if (!source) return tl::unexpected(source.error());
         const std::string name = (*source)->name();
         warn("migrating " + name);
-        auto taken = take([&](const fs::path& to) { return copy_all(**source, to); });
+        auto taken =
+            take([&](const fs::path& to) { return copy_all(**source, to, deployed.give_up); },
+                 deployed.give_up);
         if (taken) return report(*taken, name + ", which refuses writes from now on");
         if (auto reopened = (*source)->reopen(); !reopened)
             taken.error().what +=
                 "; and " + name + " still refuses writes: " + reopened.error().what;
-        return tl::unexpected(taken.error());
+        return tl::unexpected(with_chart_value(taken.error(), "quorate.deployedEtcd.giveUp"));
     }
 
-    static Result<std::unique_ptr<migration::Source>> open(const DeployedEtcd& deployed) {
+    static Result<std::unique_ptr<migration::Source>> open(const DeployedEtcd& deployed,
+                                                           const fs::path& scratch) {
         std::string asked;
         for (const std::string& url : deployed.members) {
             auto client = etcd::Client::create({url, ""}, deployed.tls);
             if (!client) return tl::unexpected(client.error());
             if ((*client)->status(seconds(10)).serves)
-                return migration::etcd_source(std::move(*client), "etcd at " + url);
+                return migration::etcd_source(std::move(*client), "etcd at " + url,
+                                              migration::EtcdInUse{{url, deployed.tls}, scratch});
             asked += (asked.empty() ? "" : ", ") + url;
         }
         return unavailable("cannot migrate the deployed etcd: none of its members is serving",
@@ -149,28 +157,34 @@ class PodMigration {
     }
 
     // Nothing that its clients wrote may be missing, so it refuses writes before the copy counts.
-    static Result<void> copy_all(migration::Source& source, const fs::path& to) {
+    static Result<void> copy_all(migration::Source& source, const fs::path& to,
+                                 const Consent& consent) {
+        if (auto agreed = agreed_losses(source, consent); !agreed)
+            return tl::unexpected(agreed.error());
         const auto copied = source.copy(to);
         if (!copied) return tl::unexpected(copied.error());
         const auto last = source.close();
         if (!last) return tl::unexpected(last.error());
-        if (*last == *copied) return {};
+        if (auto agreed = agreed_losses(source, consent); !agreed)
+            return tl::unexpected(agreed.error());
+        if (*last == *copied && source.closed_at() == *copied) return {};
         const auto again = source.copy(to);
         return again ? Result<void>() : tl::unexpected(again.error());
     }
 
     // Until this returns, the old store is the only complete one.
-    Result<migration::Survey> take(const RestoredVolume::Write& copy) {
+    Result<migration::Survey> take(const RestoredVolume::Write& copy, const Consent& consent = {}) {
         RestoredVolume volume(place_);
         Result<migration::Survey> source = refused("was not copied", place_.volume.root);
         Result<revisions::LogHash> hash;
-        const auto prepared = volume.prepare_unchanged([&](const fs::path& to) -> Result<void> {
+        const auto write = [&](const fs::path& to) -> Result<void> {
             if (auto copied = copy(to); !copied) return copied;
             source = migration::survey(to);
             if (!source) return tl::unexpected(source.error());
             hash = revisions::read_log_hash(to);
             return hash ? Result<void>() : tl::unexpected(hash.error());
-        });
+        };
+        const auto prepared = volume.prepare_unchanged(write, consent);
         if (!prepared) return tl::unexpected(prepared.error());
         if (auto noted = replace_file(note_, copying); !noted) return tl::unexpected(noted.error());
         if (auto put = volume.put_in_place("interrupted-migration"); !put)

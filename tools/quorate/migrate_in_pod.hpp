@@ -22,6 +22,7 @@ namespace quorate::cli {
 struct DeployedEtcd {
     std::vector<std::string> members;  // URLs for clients
     std::optional<etcd::Tls> tls;
+    Consent give_up = {};
 };
 
 // Called before the agent of replica 0 starts; no other replica founds a cluster. Does nothing when

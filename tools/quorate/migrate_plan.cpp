@@ -15,6 +15,8 @@
 #include "adapters/migration/survey.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/migration_run.hpp"
@@ -44,6 +46,9 @@ struct Trial {
     double writes_a_second = 0;
     Span copying;
     Span reading;  // the whole copy
+    revisions::Users users = {};
+    AuthStep auth = AuthStep::keep;
+    std::vector<Loss> losses = {};
 };
 
 // Of the new cluster.
@@ -53,6 +58,27 @@ struct Capacity {
     std::uint64_t disk_needed = 0;       // on the disk of replica 0
     std::uint64_t disk_free = 0;
 };
+
+// With the losses that come of putting the copy into the new cluster.
+Result<Trial> with_users(Trial trial, const fs::path& copy, const local::Layout& layout) {
+    const auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    if (!*setup) return refused("is not set up; run quorate up", layout.root());
+    const auto place = place_on_one_machine(layout, **setup);
+    if (!place) return tl::unexpected(place.error());
+    const auto facts = auth_facts_at(*place, copy);
+    if (!facts) return tl::unexpected(facts.error());
+    const auto users = revisions::read_users(copy);
+    if (!users) return tl::unexpected(users.error());
+    trial.users = *users;
+    trial.auth = auth_step(*facts);
+    trial.losses = losses_of(*facts);
+    const auto own = revisions::read_users(place->volume.root / "etcd/member/snap/db");
+    if (own && !own->are_none())
+        trial.losses.push_back(
+            {LossKind::users, "would replace the users and roles that the new cluster has now"});
+    return trial;
+}
 
 Result<Trial> try_copy(migration::Source& source, const local::Layout& layout) {
     const Scratch copy(scratch_path(layout.root(), "copy"));
@@ -70,9 +96,9 @@ Result<Trial> try_copy(migration::Source& source, const local::Layout& layout) {
                                : 0;
     auto clients = source.clients();
     if (!clients) warn("cannot list the clients: " + text_of(clients.error()));
-    return Trial{
-        source.name(), *survey,        *names, clients.value_or(std::vector<std::string>()),
-        writes,        copied - began, reading};
+    return with_users({source.name(), *survey, *names, clients.value_or(std::vector<std::string>()),
+                       writes, copied - began, reading},
+                      copy.path(), layout);
 }
 
 // For the replicas that share a disk. A single one needs room for the copy beside its database.
@@ -157,6 +183,12 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         {"writes stop",
          "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
     });
+    if (!trial.users.are_none())
+        std::cout << "etcd's users (" << trial.users.users.size() << ") and roles ("
+                  << trial.users.roles.size() << ") are migrated; do not change them meanwhile\n";
+    if (trial.auth == AuthStep::admit_agents) std::cout << admission_in_words() << "\n";
+    for (const Loss& loss : trial.losses)
+        std::cout << "will give up " << word_of(loss.kind) << ": " << loss.text << "\n";
     if (survey.short_leases > 0)
         std::cout << "a client uses leases of less than " << host::to_text(migration::short_lease)
                   << "; stop it first, or the migration may fail and must be repeated\n";
@@ -172,12 +204,20 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
 }
 
 Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::string& token) {
+    Json losses = Json::array();
+    for (const Loss& loss : trial.losses)
+        losses.push_back({{"kind", word_of(loss.kind)}, {"text", loss.text}});
     return {{"source", trial.source},
             {"keys", trial.survey.content.keys},
             {"revision", trial.survey.content.revision.value},
             {"bytes", trial.survey.size},
             {"leases", trial.survey.leases},
             {"short_leases", trial.survey.short_leases},
+            {"users", trial.users.users.size()},
+            {"roles", trial.users.roles.size()},
+            {"authentication", trial.users.enabled},
+            {"adds_agents_user", trial.auth == AuthStep::admit_agents},
+            {"losses", losses},
             {"too_large", trial.survey.too_large},
             {"colliding", trial.names.alike},
             {"clients", trial.clients},
@@ -220,8 +260,13 @@ Exit plan_migration(const PlanArguments& arguments) {
     auto source = open_source(state.source, scratch.path(), layout.setup());
     if (!source) return fail(Exit::usage, source.error());
     if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok) return open;
+    const auto losses = agreed_losses(**source, state.source.give_up);
+    if (!losses) return fail(exit_of(losses.error(), Exit::failed), losses.error());
     auto trial = try_copy(**source, layout);
     if (!trial) return fail(Exit::failed, trial.error());
+    if (auto agreed = check_consent(trial->losses, state.source.give_up, trial->source); !agreed)
+        return fail(Exit::refused, agreed.error());
+    trial->losses.insert(trial->losses.end(), losses->begin(), losses->end());
     if (!state.source.place.starts_with("mysql://")) trial->names.alike.clear();
     if (trial->names.has_reserved)
         return fail(Exit::refused,
@@ -272,6 +317,7 @@ void add_migrate_plan(const Verb& migrate) {
         "plan", "shows what would be migrated, whether it fits, and how long it would take");
     verb.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
     add_source(verb, arguments->source).required();
+    add_give_up(verb, arguments->source.give_up);
     add_output(verb, arguments->output);
     verb.runs([arguments] { return plan_migration(*arguments); });
 }

@@ -17,7 +17,9 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/await.hpp"
 #include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration_source.hpp"
 #include "tools/quorate/replace_content.hpp"
 #include "tools/quorate/umask.hpp"
 
@@ -48,9 +50,10 @@ class RealMigration final : MigrationPorts {
         // Without it, a key of Quorate's would stay in the cluster for ever.
         static_cast<void>(target_->erase(migration::unused_revision_key, ask_deadline));
         std::cout << source_.name() << " is at revision " << state_.revision.value
-                  << " and refuses writes; the new cluster has the same data and was ready "
-                  << (clock::since_boot() - closed_).us / 1000 << " ms after writes were blocked"
-                  << std::endl;
+                  << " and refuses writes; the new cluster has the same data"
+                  << (state_.source.give_up.empty() ? "" : " except for what was given up,")
+                  << " and was ready " << (clock::since_boot() - closed_).us / 1000
+                  << " ms after writes were blocked" << std::endl;
         return Exit::ok;
     }
 
@@ -101,17 +104,22 @@ class RealMigration final : MigrationPorts {
                 closed_ = clock::since_boot();
                 return end_of(on_source<Revision>([&] { return source_.close(); }));
             case MigrationTask::check_fence:
-                return end_of(on_source<Revision>([&] { return source_.closed_at(); }));
+                return end_of(on_source<Revision>([&]() -> Result<Revision> {
+                    const auto agreed = agreed_losses(source_, state_.source.give_up);
+                    return agreed ? source_.closed_at() : tl::unexpected(agreed.error());
+                }));
             case MigrationTask::reopen:
                 return end_of(source_.reopen());
             case MigrationTask::empty_target:
-                return fill([](const auto& to) { return revisions::SnapshotWriter(to).finish(); });
+                // Only the authentication of the copy goes.
+                return fill([](const auto& to) { return revisions::SnapshotWriter(to).finish(); },
+                            {LossKind::authentication});
         }
         return {TaskOutcome::failed};
     }
 
     TaskEnded give_up(const Failure& why, Exit exit = Exit::failed) {
-        exit_ = fail(exit, why);
+        exit_ = fail(exit_of(why, exit), why);
         return {TaskOutcome::failed};
     }
     TaskEnded end_of(const Result<void>& done) {
@@ -147,14 +155,15 @@ class RealMigration final : MigrationPorts {
     }
 
     // Gives the new cluster this content instead of its own.
-    TaskEnded fill(const RestoredVolume::Write& write) {
+    TaskEnded fill(const RestoredVolume::Write& write, const Consent& consent) {
         const auto setup = read_setup(layout_.setup());
         if (!setup) return give_up(setup.error());
         if (!*setup) return give_up(refused("is missing; run quorate up", layout_.setup()).value());
         auto place = place_on_one_machine(layout_, **setup);
         if (!place) return give_up(place.error(), Exit::usage);
         RestoredVolume volume(std::move(*place));
-        if (auto made = volume.prepare_unchanged(write); !made) return give_up(made.error());
+        if (auto made = volume.prepare_unchanged(write, consent); !made)
+            return give_up(made.error());
         const auto remember = [&](std::uint32_t replicas) {
             state_.replicas = replicas;
             return write_migration(layout_, state_);
@@ -175,13 +184,14 @@ class RealMigration final : MigrationPorts {
                 if (member) repeater_->renew_leases(*member->client);
             }
         });
-        const TaskEnded filled = fill([&](const auto& to) -> Result<void> {
+        const auto write = [&](const auto& to) -> Result<void> {
             auto repeater = migration::Repeater::begin(source_, to);
             if (!repeater) return tl::unexpected(repeater.error());
             repeater_ = std::move(*repeater);
             is_copied = true;
             return {};
-        });
+        };
+        const TaskEnded filled = fill(write, state_.source.give_up);
         over.set_value();
         renewing.join();
         if (filled.outcome != TaskOutcome::done) return filled;

@@ -11,6 +11,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/sql/connection.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/member.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/stopped_etcd.hpp"
@@ -57,13 +58,15 @@ Result<std::unique_ptr<migration::Source>> open_etcd(const MigrationSource& sour
     if (name.starts_with("quorate-") && std::isdigit(static_cast<unsigned char>(name.back())) != 0)
         return refused("is already a Quorate cluster; copy its data with quorate up --from",
                        source.place);
-    return migration::etcd_source(member->client, "etcd at " + source.place);
+    return migration::etcd_source(member->client, "etcd at " + source.place,
+                                  migration::EtcdInUse{*member->port, scratch});
 }
 
 // Of etcd itself, of vCluster, or of k3s at any of its three levels.
-Result<std::unique_ptr<migration::Source>> open_directory(const fs::path& directory,
+Result<std::unique_ptr<migration::Source>> open_directory(const MigrationSource& source,
                                                           const fs::path& scratch,
                                                           const fs::path& setup_file) {
+    const fs::path directory = source.place;
     std::vector<std::string> stores;
     if (present(directory / "member")) stores.push_back(directory);
     for (const fs::path& at : {directory, directory / "db", directory / "server/db"}) {
@@ -79,7 +82,8 @@ Result<std::unique_ptr<migration::Source>> open_directory(const fs::path& direct
     if (stores[0].starts_with(sqlite)) return open_file(stores[0].substr(sqlite.size()));
     const auto setup = read_setup(setup_file);
     if (!setup) return tl::unexpected(setup.error());
-    return stopped_etcd(stores[0], *setup ? etcd_of(**setup, Ordinal{0}) : fs::path(), scratch);
+    return stopped_etcd(stores[0], *setup ? etcd_of(**setup, Ordinal{0}) : fs::path(), scratch,
+                        source.give_up);
 }
 
 }  // namespace
@@ -103,11 +107,19 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
         return open_etcd(source, scratch);
     if (std::error_code error; fs::is_directory(place, error)) {
         if (::access(place.c_str(), X_OK) != 0) return failed("read", errno, place);
-        return open_directory(place, scratch, setup);
+        return open_directory(source, scratch, setup);
     }
     if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
     return refused(std::string("is not a valid source; specify ") + migration_source_help,
                    without_secrets(place));
+}
+
+Result<std::vector<Loss>> agreed_losses(migration::Source& source, const Consent& consent) {
+    auto losses = source.losses();
+    if (!losses) return losses;
+    if (auto agreed = check_consent(*losses, consent, source.name()); !agreed)
+        return tl::unexpected(agreed.error());
+    return losses;
 }
 
 MigrationSource with_absolute_paths(MigrationSource source) {

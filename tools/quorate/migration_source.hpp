@@ -21,6 +21,9 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
                                                        const std::filesystem::path& scratch,
                                                        const std::filesystem::path& setup = {});
 
+// What the source holds now and no copy has. Refused: some of it lacks consent.
+Result<std::vector<Loss>> agreed_losses(migration::Source& source, const Consent& consent);
+
 // For a later command, which may run in another directory.
 MigrationSource with_absolute_paths(MigrationSource source);
 

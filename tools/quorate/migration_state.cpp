@@ -73,6 +73,7 @@ Result<std::optional<MigrationState>> read_migration(const local::Layout& layout
                              Revision{json.at("revision").get<std::int64_t>()},
                              {},
                              json.value("then", "")};
+        state.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
         for (const auto& command : json.value("commands", nlohmann::json::array()))
             state.commands.push_back(read_command(command));
         return std::optional(state);
@@ -89,6 +90,7 @@ Result<void> write_migration(const local::Layout& layout, const MigrationState& 
     const nlohmann::json json = {{"source", state.source.place},
                                  {"keys", state.source.keys},
                                  {"password_file", state.source.password_file},
+                                 {"give_up", words_of(state.source.give_up)},
                                  {"token", state.token},
                                  {"phase", name_of_enumerator(state.phase)},
                                  {"replicas", state.replicas},

@@ -20,6 +20,7 @@ struct MigrationSource {
     std::string place;          // sqlite:PATH, postgres://..., mysql://..., https://...
     std::string keys;           // directory with the certificates of an etcd
     std::string password_file;  // of a database
+    Consent give_up = {};
 };
 
 // The journal of one `apply` or `abort`.

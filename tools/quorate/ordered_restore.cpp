@@ -14,6 +14,8 @@
 #include "adapters/revisions/manifest.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 
 namespace quorate::cli {
@@ -41,9 +43,12 @@ std::optional<Revision> served_before(const Received& received, const std::strin
     return Revision{order.value("served", std::int64_t{0})};
 }
 
-std::vector<Fork> ancestry_of(const Received& received) {
+Source source_of(const Received& received) {
     const Json order = json_in(read_file(received.order()).value_or(std::nullopt).value_or(""));
-    return revisions::parse_ancestry(text_field(order, "/parents"));
+    return {.place = received.snapshot(),
+            .name = {},
+            .give_up = consent_of(text_field(order, "/give_up")).value_or(Consent{}),
+            .ancestry = revisions::parse_ancestry(text_field(order, "/parents"))};
 }
 
 struct OrderInForce {
@@ -87,9 +92,7 @@ Result<void> restore_if_ordered(const ReadRestoreOrder& read_order, Ordinal self
     place.only_at = order->stopped_at;
     RestoredVolume volume(place);
     const Received received(place.volume);
-    const auto prepared = volume.prepare(
-        {.place = received.snapshot(), .name = {}, .ancestry = ancestry_of(received)},
-        order->served);
+    const auto prepared = volume.prepare(source_of(received), order->served);
     if (!prepared) {
         warn("cannot restore the snapshot, and starts without it: " + text_of(prepared.error()));
         return {};
@@ -146,25 +149,35 @@ std::optional<RestoreOrder> restore_order_in(const Json& statefulset) {
 }
 
 Result<void> receive_snapshot(const fs::path& from, const disk::Volume& volume,
-                              const std::string& token, Revision served,
-                              const std::string& parents) {
+                              const std::string& token, Revision served, const std::string& parents,
+                              const Consent& consent) {
     const Received received(volume);
     if (auto gone = remove_tree(received.folder); !gone) return gone;
     if (auto made = make_directory(received.folder); !made) return made;
-    if (auto unpacked = revisions::unpack_snapshot(from, received.snapshot()); !unpacked)
-        return unpacked;
-    if (const auto content = revisions::read_content(received.snapshot()); !content)
-        return tl::unexpected(content.error());
     RestorePlace place;
     place.volume = volume;
     place.quota.value = std::numeric_limits<std::uint64_t>::max();  // only the agent knows it
-    if (auto fits = check_size(place, received.snapshot()); !fits) {
+    place.pki = pod_pki_dir;
+    const revisions::Unpacking how{
+        received.folder / "unpacked", {}, revisions::backup_size_max(place.quota)};
+    if (auto unpacked = revisions::unpack_backup(from, received.snapshot(), how); !unpacked)
+        return tl::unexpected(unpacked.error());
+    if (const auto content = revisions::read_content(received.snapshot()); !content)
+        return tl::unexpected(content.error());
+    // The plan cannot see today's authentication while no member serves.
+    const auto auth = auth_facts_at(place, received.snapshot());
+    if (!auth) return tl::unexpected(auth.error());
+    auto usable = check_consent(losses_of(*auth), consent, "the snapshot");
+    if (usable) usable = check_size(place, received.snapshot());
+    if (!usable) {
         static_cast<void>(remove_tree(received.folder).has_value());
-        return fits;
+        return usable;
     }
-    return replace_file(
-        received.order(),
-        json_line({{"token", token}, {"served", served.value}, {"parents", parents}}) + "\n");
+    return replace_file(received.order(), json_line({{"token", token},
+                                                     {"served", served.value},
+                                                     {"parents", parents},
+                                                     {"give_up", words_of(consent)}}) +
+                                              "\n");
 }
 
 Result<void> carry_out_restore(const ReadRestoreOrder& read_order, Ordinal self,

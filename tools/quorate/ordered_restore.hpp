@@ -25,10 +25,11 @@ std::optional<RestoreOrder> restore_order_in(const nlohmann::json& statefulset);
 
 // Keeps the file `from`, any backup of etcd, on the volume until it is ordered.
 // `served`: the newest revision that clients may have seen. `parents`: of the timeline that
-// will begin with it, by revisions::to_json.
+// will begin with it, by revisions::to_json. Refused also: it would take the authentication
+// or change a user of this volume's data without consent.
 Result<void> receive_snapshot(const std::filesystem::path& from, const disk::Volume& volume,
                               const std::string& token, Revision served,
-                              const std::string& parents = {});
+                              const std::string& parents = {}, const Consent& consent = {});
 
 // Asks the API server. A Failure: it did not say whether there is an order.
 using ReadRestoreOrder = std::function<Result<std::optional<RestoreOrder>>()>;

@@ -184,6 +184,14 @@ Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& config
     const std::filesystem::path keys = "/run/deployed-etcd";
     deployed.tls =
         etcd::Tls{keys / "etcd-ca.crt", keys / "etcd-server.crt", keys / "etcd-server.key"};
+    if (const char* words = std::getenv("QUORATE_DEPLOYED_GIVE_UP")) {
+        const auto consent = consent_of(words);
+        if (!consent)
+            return refused(
+                "names an unknown kind of loss; use the words of the message that asked for it",
+                "quorate.deployedEtcd.giveUp");
+        deployed.give_up = *consent;
+    }
     return std::optional(deployed);
 }
 

@@ -38,6 +38,7 @@ struct ReceiveArguments {
     std::string token;
     std::int64_t served = 0;
     std::string parents;
+    Consent give_up;
 };
 
 struct RestoreArguments {
@@ -80,6 +81,9 @@ Exit plan(RestoreArguments arguments) {
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     use_remembered_variables(layout, arguments.source.place);
+    const auto place = place_of(layout);
+    if (!place) return fail(Exit::usage, place.error());
+    arguments.source = source_at(*place, arguments.source);
     const Json status = cluster_status(layout);
     const auto member = serving_member(layout, status);
     arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
@@ -104,8 +108,6 @@ Exit plan(RestoreArguments arguments) {
         arguments.source.private_key = fs::absolute(arguments.source.private_key);
     auto preview = preview_restore(arguments.source, &*member, scratch.path());
     if (!preview) return preview.error();
-    const auto place = place_of(layout);
-    if (!place) return fail(Exit::usage, place.error());
     if (auto fits = check_size(*place, scratch / "snapshot.db"); !fits)
         return unusable(fits.error());
     preview->takes = expected_time(*preview, status["desired"].get<std::uint32_t>());
@@ -211,8 +213,9 @@ Exit receive(const ReceiveArguments& arguments) {
     if (!is_pod(layout))
         return fail(Exit::usage, "restore receive is for pods; kubectl quorate restore calls it");
     const auto places = host::places_in_pod(pod_data_dir, layout, Ordinal{0});
-    const auto done = receive_snapshot("/dev/stdin", {places.volume}, arguments.token,
-                                       Revision{arguments.served}, arguments.parents);
+    const auto done =
+        receive_snapshot("/dev/stdin", {places.volume}, arguments.token, Revision{arguments.served},
+                         arguments.parents, arguments.give_up);
     return done ? Exit::ok : unusable(done.error());
 }
 
@@ -250,6 +253,7 @@ void add_restore(const Verb& program) {
         .required();
     receiving.add_option("--parents", received->parents,
                          "the timelines that the snapshot is from, as JSON");
+    add_give_up(receiving, received->give_up);
     receiving.runs([received] { return receive(*received); });
 }
 

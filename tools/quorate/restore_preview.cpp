@@ -1,5 +1,6 @@
 #include "tools/quorate/restore_preview.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/render.hpp"
+#include "tools/quorate/restore_changes.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -19,24 +21,10 @@ constexpr Span snapshot_deadline = hours(1);  // as etcdctl snapshot save on the
 
 std::string in_seconds(Span span) { return std::to_string((span.us + 999'999) / 1'000'000) + " s"; }
 
-std::string render(const revisions::Comparison& changes) {
-    std::vector<std::vector<std::string>> rows{{"KIND", "LOST", "BACK", "OLDER"}};
-    for (const auto& [kind, of] : changes.by_kind)
-        rows.push_back(
-            {kind, std::to_string(of.lost), std::to_string(of.back), std::to_string(of.older)});
-    std::string text =
-        rows.size() == 1 ? "no objects will change\n"
-                         : render_table(rows) +
-                               "LOST: created after the snapshot, will be deleted; BACK: deleted "
-                               "after it, will return; OLDER: changed after it, will be reverted\n";
-    for (const std::string& key : changes.encrypted_by)
-        text += "the API server needs its encryption key for this snapshot: " + key + "\n";
-    for (const std::string& token : changes.k3s_tokens)
-        text +=
-            "a k3s or rke2 server needs the token that was in use when the snapshot was taken: the "
-            "SHA-256 of the token's password begins with " +
-            token + "\n";
-    return text;
+// Rounded down to millions, because it grows until the restore is carried out.
+std::int64_t first_revision(const RestorePreview& preview) {
+    const Revision last = std::max(preview.plan.served, preview.content.revision);
+    return (last.value + revision_jump()) / 1'000'000 * 1'000'000;
 }
 
 }  // namespace
@@ -64,7 +52,19 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.plan.name = fetched->title;
     const Lineage& own = wanted.asker.lineage;
     if (!own.value.empty() && fetched->cluster != own) preview.other = fetched->cluster;
-    if (member == nullptr) return preview;
+    const auto users = revisions::read_users(folder / "snapshot.db");
+    if (!users) return tl::unexpected(fail(Exit::snapshot, users.error()));
+    AuthFacts auth = revisions::auth_facts(*users);
+    auth.tls = source.tls;
+    preview.auth = auth_step(auth);
+    const auto add_losses = [&] {
+        for (const Loss& loss : losses_of(auth))
+            preview.losses.push_back(loss);
+    };
+    if (member == nullptr) {
+        add_losses();
+        return preview;
+    }
 
     const Instant asked = clock::since_boot();
     const auto today = member->client->snapshot(folder / "today.db", snapshot_deadline);
@@ -76,8 +76,11 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
         return tl::unexpected(fail(
             Exit::failed,
             member->origin.member + " did not return a snapshot of the current data; try again"));
-    auto changes = revisions::compare_content(folder / "snapshot.db", folder / "today.db");
+    auto changes =
+        revisions::compare_content(folder / "snapshot.db", folder / "today.db", preview.auth);
     if (!changes) return tl::unexpected(fail(Exit::failed, changes.error()));
+    auth.enabled_today = changes->authentication_today;
+    add_losses();
     std::error_code ignored;
     std::filesystem::remove(folder / "today.db", ignored);  // a restore may need its room
     preview.changes = std::move(*changes);
@@ -86,8 +89,8 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
 }
 
 std::string render(const RestorePreview& preview, const std::string& apply) {
-    const auto& [plan, content, changes, other, at, read, copied, takes, losses] = preview;
-    std::string given_up;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth] = preview;
+    std::string given_up = auth == AuthStep::admit_agents ? admission_in_words() + "\n" : "";
     for (const Loss& loss : losses)
         given_up += "will give up " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
     return (other.value.empty() ? std::string()
@@ -99,7 +102,9 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
                           render(*changes)
                     : "no member is serving, so the snapshot cannot be compared with the current "
                       "data\n") +
-           given_up +
+           given_up + "The revision will jump to more than " +
+           std::to_string(first_revision(preview)) +
+           " so that no client sees one twice; watches end, and their clients list again.\n"
            "Writes between now and the restore are lost as well. The current data is set aside on "
            "each volume.\n"
            "The cluster will be unavailable " +
@@ -112,24 +117,21 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
 }
 
 Json json_of(const RestorePreview& preview) {
-    const auto& [plan, content, changes, other, at, read, copied, takes, losses] = preview;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth] = preview;
     Json json = {{"snapshot", plan.name},
                  {"revision", content.revision.value},
                  {"keys", content.keys},
                  {"served_revision", plan.served.value},
                  {"other_cluster", other.value.empty() ? Json() : Json(other.value)},
                  {"at_us", at == Instant{} ? Json() : Json(at.us)},
+                 {"revision_after_at_least", first_revision(preview)},
+                 {"adds_agents_user", auth == AuthStep::admit_agents},
                  {"losses", Json::array()},
                  {"token", plan.token.empty() ? Json() : Json(plan.token)}};
     for (const Loss& loss : losses)
         json["losses"].push_back({{"kind", word_of(loss.kind)}, {"text", loss.text}});
     if (takes) json["takes"] = {{"away_us", takes->away.us}, {"whole_us", takes->whole.us}};
-    if (!changes) return json;
-    json["encrypted_by"] = changes->encrypted_by;
-    json["k3s_tokens"] = changes->k3s_tokens;
-    json["changes"] = Json::object();
-    for (const auto& [kind, of] : changes->by_kind)
-        json["changes"][kind] = {{"lost", of.lost}, {"back", of.back}, {"older", of.older}};
+    if (changes) json.update(json_of(*changes));
     return json;
 }
 

@@ -29,6 +29,7 @@ struct RestorePreview {
     Span copied;    // and to copy today's data from a member
     std::optional<RestoreTime> takes;  // nullopt: not known
     std::vector<Loss> losses;          // each needs consent
+    AuthStep auth = AuthStep::keep;
 };
 
 // Writes the snapshot to `folder`/snapshot.db. `member`: serves today's data; null: none does.

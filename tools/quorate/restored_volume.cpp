@@ -10,7 +10,9 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/host/private_etcd.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/revisions/manifest.hpp"
+#include "adapters/revisions/users.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/record_edits.hpp"
 #include "tools/cli/exit.hpp"
@@ -22,15 +24,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Span deadline = minutes(10);  // a large store takes minutes on a slow disk
-
-// Clients may have seen this many revisions after the snapshot. It grows with the time, so that a
-// snapshot that is restored again does not begin where the last time did.
-std::int64_t revisions_since() {
-    constexpr Instant year_2026{1'767'225'600'000'000};
-    constexpr std::int64_t writes_a_second = 100;
-    const std::int64_t seconds_since = (clock::wall() - year_2026).us / 1'000'000;
-    return 1'000'000 + std::max<std::int64_t>(seconds_since, 0) * writes_a_second;
-}
 
 std::string in_mib(std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; }
 
@@ -49,6 +42,37 @@ Result<void> check_fits(const RestorePlace& place, const fs::path& snapshot) {
 }
 
 }  // namespace
+
+Source source_at(const RestorePlace& place, Source source) {
+    source.etcd = place.etcd;
+    source.quota = place.quota;
+    source.tls = place.pki.has_value();
+    return source;
+}
+
+Result<AuthFacts> auth_facts_at(const RestorePlace& place, const fs::path& snapshot) {
+    const auto users = revisions::read_users(snapshot);
+    if (!users) return tl::unexpected(users.error());
+    AuthFacts facts = revisions::auth_facts(*users);
+    facts.tls = place.pki.has_value();
+    // A database that is missing or damaged has no authentication that could be kept.
+    const auto today = revisions::read_users(place.volume.root / "etcd/member/snap/db");
+    facts.enabled_today = today && today->enabled;
+    return facts;
+}
+
+std::string admission_in_words() {
+    return std::string("etcd's authentication stays on; the agents need the user \"") +
+           pki::client_name +
+           "\" with the role root, so it is added, and the cluster's client.crt has full access";
+}
+
+std::int64_t revision_jump() {
+    constexpr Instant year_2026{1'767'225'600'000'000};
+    constexpr std::int64_t writes_a_second = 100;
+    const std::int64_t seconds_since = (clock::wall() - year_2026).us / 1'000'000;
+    return 1'000'000 + std::max<std::int64_t>(seconds_since, 0) * writes_a_second;
+}
 
 Failure advised(Failure failure, const disk::Volume& volume) {
     const auto kept = disk::kept_data(volume);
@@ -86,8 +110,21 @@ struct RestoredVolume::Parts {
     // What the restored cluster must not share with the former one is in the record.
     host::RestoredMember member_from(const fs::path& file) {
         record = next_record();
-        return {file,           work() / "restored", place.log,
-                place.own.name, place.own.peer_url,  record.token};
+        return {
+            file, work() / "restored", place.log, place.own.name, place.own.peer_url, record.token,
+            auth};
+    }
+
+    // `losses`: those that the fetch has found. `where`: the source.
+    Result<void> agree(std::vector<Loss> losses, const Consent& consent, const std::string& where) {
+        const auto facts = auth_facts_at(place, snapshot());
+        if (!facts) return tl::unexpected(facts.error());
+        for (const Loss& loss : losses_of(*facts))
+            losses.push_back(loss);
+        if (auto agreed = check_consent(losses, consent, where); !agreed) return agreed;
+        auth = auth_step(*facts);
+        if (auth == AuthStep::admit_agents) warn(admission_in_words());
+        return {};
     }
 
     // The replicas may need the room.
@@ -102,17 +139,11 @@ struct RestoredVolume::Parts {
         const auto tool = host::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         const host::RestoredMember member = member_from(without_keys());
-        const auto done = host::restore_compacted(
+        return host::restore_compacted(
             *tool, member,
-            {snapshot(), served, revisions_since(), changes(),
+            {snapshot(), served, revision_jump(), changes(),
              revisions::ancestry_record(record.lineage, record.epoch, ancestry)},
             deadline);
-        if (!done) return tl::unexpected(done.error());
-        if (done->authentication_is_off)
-            warn(
-                "etcd authentication has been disabled, because the agents have no etcd user; "
-                "docs/machine/access.md#users-of-etcd explains how to re-enable it");
-        return {};
     }
 
     Result<void> make_same_data() {
@@ -171,6 +202,7 @@ struct RestoredVolume::Parts {
 
     RestorePlace place;
     const Lineage fresh = random_uuid();  // of a cluster that begins here
+    AuthStep auth = AuthStep::keep;
     RecordRevision before;
     ClusterRecord record;
 };
@@ -187,9 +219,9 @@ RestoredVolume::~RestoredVolume() {
 Result<std::string> RestoredVolume::prepare(const Source& source, Revision served) {
     const disk::Volume& volume = parts_->place.volume;
     if (auto begun = parts_->begin(); !begun) return tl::unexpected(advised(begun.error(), volume));
-    auto fetched = fetch(source, parts_->snapshot(), parts_->changes());
+    auto fetched = fetch(source_at(parts_->place, source), parts_->snapshot(), parts_->changes());
     if (!fetched) return tl::unexpected(advised(fetched.error(), volume));
-    if (auto agreed = check_consent(fetched->losses, source.give_up, source.place); !agreed)
+    if (auto agreed = parts_->agree(fetched->losses, source.give_up, source.place); !agreed)
         return tl::unexpected(agreed.error());
     if (auto fits = check_size(parts_->place, parts_->snapshot()); !fits)
         return tl::unexpected(advised(fits.error(), volume));
@@ -199,9 +231,10 @@ Result<std::string> RestoredVolume::prepare(const Source& source, Revision serve
     return std::move(fetched->title);
 }
 
-Result<void> RestoredVolume::prepare_unchanged(const Write& write) {
+Result<void> RestoredVolume::prepare_unchanged(const Write& write, const Consent& consent) {
     if (auto begun = parts_->begin(); !begun) return begun;
     if (auto written = write(parts_->snapshot()); !written) return written;
+    if (auto agreed = parts_->agree({}, consent, "the old store"); !agreed) return agreed;
     if (auto fits = check_fits(parts_->place, parts_->snapshot()); !fits) return fits;
     auto made = parts_->make_same_data();
     parts_->delete_sources();

@@ -14,6 +14,7 @@
 #include "adapters/disk/volume.hpp"
 #include "adapters/revisions/tail.hpp"
 #include "core/model/policy.hpp"
+#include "core/rules/authentication.hpp"
 #include "core/rules/losses.hpp"
 
 namespace quorate::cli {
@@ -32,6 +33,10 @@ struct Source {
     std::vector<std::string> signers = {};  // public keys, or files that hold some
     std::vector<Fork> ancestry = {};        // for a file that was fetched from a store
     std::filesystem::path workplace = {};   // has room for the database; empty: $TMPDIR
+    // Of the cluster that gets the data; see source_at().
+    std::string etcd = {};  // the program that replays the log of a database; empty: from PATH
+    Bytes quota = {};
+    bool tls = true;
 };
 
 inline constexpr const char* identity_help =
@@ -69,6 +74,19 @@ struct RestorePlace {
     std::optional<RecordRevision> only_at = {};
 };
 
+// With what a fetch must know of the cluster.
+Source source_at(const RestorePlace& place, Source source);
+
+// Of this plain snapshot or database in that cluster, whose data today is on the volume.
+Result<AuthFacts> auth_facts_at(const RestorePlace& place, const std::filesystem::path& snapshot);
+
+// For the plan and the log of a restore that takes AuthStep::admit_agents; without a line end.
+std::string admission_in_words();
+
+// A restore begins so far after all revisions that clients may have seen. It grows with the time,
+// so that a snapshot that is restored again does not begin where the last time did.
+std::int64_t revision_jump();
+
 // Names what can be deleted on a full volume.
 Failure advised(Failure failure, const disk::Volume& volume);
 
@@ -89,7 +107,7 @@ class RestoredVolume {
     // The same from a file that `write` makes with revisions::SnapshotWriter. Its clients go on
     // with the new cluster, so all its revisions stay as they are.
     using Write = std::function<Result<void>(const std::filesystem::path& to)>;
-    Result<void> prepare_unchanged(const Write& write);
+    Result<void> prepare_unchanged(const Write& write, const Consent& consent = {});
 
     // Sets today's data aside for this reason, and opens the cluster's next epoch with the prepared
     // data. No agent may run. If it is interrupted, all can be repeated.

@@ -23,6 +23,7 @@
 #include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/follow.hpp"
 #include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/output.hpp"
@@ -55,6 +56,7 @@ struct SnapshotArguments {
     std::string keep;
     bool yes = false;
     MomentArguments moment;
+    Consent give_up;
 };
 
 std::string render_proof(const Manifest& one, Instant drilled_at) {
@@ -103,7 +105,8 @@ Exit create(CreateArguments arguments) {
         if (here) return serving_member(layout, cluster_status(layout));
         return arguments.data.empty()
                    ? member_at(arguments.endpoint, arguments.keys, scratch.path())
-                   : member_of_files(arguments.data, arguments.etcd, scratch.path());
+                   : member_of_files(arguments.data, arguments.etcd, scratch.path(),
+                                     arguments.give_up);
     });
 }
 
@@ -181,6 +184,10 @@ Exit get(const SnapshotArguments& arguments) {
     if (present(to)) return fail(Exit::usage, arguments.to + ": already exists");
     const auto got = fetch(source, to);
     if (!got) return unusable(got.error());
+    if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
+        std::filesystem::remove(to, error);
+        return fail(Exit::refused, agreed.error());
+    }
     if (prints) return print(to);
     const auto file = std::filesystem::absolute(to);
     for (const auto& path : {file, file.parent_path()})
@@ -291,6 +298,7 @@ void add_snapshot(const Verb& program) {
         .excludes({"--endpoint"});
     created.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
         .needs("--data");
+    add_give_up(created, arguments->give_up);
     add_new_snapshot(created, *arguments);
     created.runs([arguments] { return create(*arguments); });
     add_follow(verb);
@@ -320,6 +328,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
     got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     got.add_option("--to", arguments->to, "output file, or - for stdout").required();
     add_source_options(got, arguments->source, arguments->moment, "--at");
+    add_give_up(got, arguments->give_up);
     runs(got, get, [](const auto& a) {
         Words words = named("get", a);
         if (a.moment.time) words.insert(words.end(), {"--at", *a.moment.time});
@@ -327,6 +336,7 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
             words.insert(words.end(), {"--revision", std::to_string(*a.moment.revision)});
         if (a.moment.deleted_key)
             words.insert(words.end(), {"--before-delete", *a.moment.deleted_key});
+        if (!a.give_up.empty()) words.insert(words.end(), {"--give-up", words_of(a.give_up)});
         words.insert(words.end(), {"--to", a.to});
         return words;
     });

@@ -36,8 +36,11 @@ Result<void> must_be_stopped(const fs::path& data) {
 
 class StoppedEtcd final : public migration::Source {
   public:
-    StoppedEtcd(fs::path data, fs::path etcd, fs::path scratch)
-        : data_(std::move(data)), etcd_(std::move(etcd)), scratch_(std::move(scratch)) {}
+    StoppedEtcd(fs::path data, fs::path etcd, fs::path scratch, Consent consent)
+        : data_(std::move(data)),
+          etcd_(std::move(etcd)),
+          scratch_(std::move(scratch)),
+          consent_(std::move(consent)) {}
 
     std::string name() const override { return "etcd in " + data_.string(); }
 
@@ -78,6 +81,11 @@ class StoppedEtcd final : public migration::Source {
 
     Result<bool> is_closed() override { return is_placeholder(member_); }
 
+    Result<std::vector<Loss>> losses() override {
+        if (is_placeholder(member_)) return {};  // closed_at() shows that it is as it was copied
+        return losses_of_files(data_);
+    }
+
   private:
     static bool is_placeholder(const fs::path& path) {
         std::error_code error;
@@ -87,7 +95,7 @@ class StoppedEtcd final : public migration::Source {
     // After a crash the last writes are only in the log, so the database alone is not enough.
     Result<Revision> replay(const fs::path& to) const {
         const Scratch work(scratch_ / "replay");
-        const auto member = member_of_files(data_, etcd_, work.path());
+        const auto member = member_of_files(data_, etcd_, work.path(), consent_);
         if (!member) return tl::unexpected(member.error());
         if (member->client) return migration::etcd_source(member->client, name())->copy(to);
         std::error_code error;
@@ -114,6 +122,7 @@ class StoppedEtcd final : public migration::Source {
     const fs::path data_;
     const fs::path etcd_;
     const fs::path scratch_;
+    const Consent consent_;
     const fs::path member_ = data_ / "member";
     const fs::path migrated_ = data_ / "member.migrated";
     std::vector<FileStamp> copied_;
@@ -123,7 +132,8 @@ class StoppedEtcd final : public migration::Source {
 }  // namespace
 
 Result<std::unique_ptr<migration::Source>> stopped_etcd(const fs::path& data, const fs::path& etcd,
-                                                        const fs::path& scratch) {
+                                                        const fs::path& scratch,
+                                                        const Consent& consent) {
     // Its agent would take the placeholder for damage.
     if (const auto identity = disk::read_identity({data / ".."}); identity && *identity)
         return refused(
@@ -136,7 +146,7 @@ Result<std::unique_ptr<migration::Source>> stopped_etcd(const fs::path& data, co
             "migrate a copy",
             data);
     if (auto stopped = must_be_stopped(data); !stopped) return tl::unexpected(stopped.error());
-    return std::make_unique<StoppedEtcd>(data, etcd, scratch);
+    return std::make_unique<StoppedEtcd>(data, etcd, scratch, consent);
 }
 
 }  // namespace quorate::cli

@@ -16,6 +16,7 @@ namespace quorate::cli {
 // Refused: an etcd uses the directory, it belongs to a replica, or this user could not close it.
 Result<std::unique_ptr<migration::Source>> stopped_etcd(const std::filesystem::path& data,
                                                         const std::filesystem::path& etcd,
-                                                        const std::filesystem::path& scratch);
+                                                        const std::filesystem::path& scratch,
+                                                        const Consent& consent = {});
 
 }  // namespace quorate::cli

@@ -14,6 +14,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/host/etcd_arguments.hpp"
+#include "adapters/host/quota.hpp"
 #include "adapters/local/desired.hpp"
 #include "adapters/local/file_lock.hpp"
 #include "adapters/local/record.hpp"
@@ -220,7 +221,9 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
         return refused("needs at least one replica; add --replicas 3", "--from");
     if (const auto moment = moment_of(arguments.moment); !moment)
         return tl::unexpected(moment.error());
-    const auto size = check_source(source_for(arguments, plan.layout));
+    Source source = source_for(arguments, plan.layout);
+    source.quota = host::quota_in_force(plan.setup.choices.etcd_arguments);
+    const auto size = check_source(source);
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
     return check_volumes_are_empty(plan.layout);
@@ -466,6 +469,9 @@ Exit up(const UpArguments& arguments) {
     if (!planned) return fail(exit_of(planned.error(), Exit::usage), planned.error());
     const local::Layout& layout = planned->layout;
     const std::uint32_t replicas = planned->desired.replicas;
+    std::error_code error;
+    const bool was_empty =
+        !present(layout.root()) || std::filesystem::is_empty(layout.root(), error);
     std::function<void()> undo;
     if (auto made = make_cluster_folder(layout, undo); !made)
         return fail(Exit::usage, made.error());
@@ -487,6 +493,14 @@ Exit up(const UpArguments& arguments) {
         if (!place) return fail(Exit::usage, place.error());
         RestoredVolume volume(std::move(*place));
         const auto name = volume.prepare(source_for(arguments, layout), Revision{});
+        if (!name && was_empty && lacks_consent(name.error())) {
+            // All in the directory is of this command, which is to change nothing.
+            for (const std::string& made :
+                 names_in(layout.root()).value_or(std::vector<std::string>()))
+                std::filesystem::remove_all(layout.root() / made, error);
+            undo();
+            return unusable(name.error());
+        }
         if (!name) {
             // A setting of this command, such as a small quota, may be the cause.
             Setup setup = planned->setup;

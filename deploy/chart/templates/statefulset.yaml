@@ -112,6 +112,10 @@ spec:
             {{- if include "quorate.migrates" . }}
             - name: QUORATE_DEPLOYED_ETCD
               value: {{ include "quorate.deployedMembers" . }}
+            {{- with (.Values.quorate.deployedEtcd).giveUp }}
+            - name: QUORATE_DEPLOYED_GIVE_UP
+              value: {{ . | quote }}
+            {{- end }}
             {{- end }}
             {{- with $set.env }}
             {{- toYaml . | nindent 12 }}

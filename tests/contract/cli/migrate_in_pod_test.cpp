@@ -304,5 +304,26 @@ TEST_F(FromDeployedEtcd, TakesWritesAgainWhenTheMigrationFails) {
     EXPECT_FALSE(pod.has_etcd_data());
 }
 
+TEST(FromDeployedEtcdWithV2Keys, NothingMovesUntilTheyAreGivenUp) {
+    const test::TempDir dir;
+    const std::string url = "http://127.0.0.1:" + std::to_string(test::free_port());
+    // That in PATH, since newer releases have no v2 API.
+    const test::Process old(
+        {"etcd", "--enable-v2", "--data-dir", dir / "data", "--listen-client-urls", url,
+         "--advertise-client-urls", url, "--listen-peer-urls",
+         "http://127.0.0.1:" + std::to_string(test::free_port())},
+        dir / "log");
+    ASSERT_TRUE(test::eventually([&] {
+        return test::run({"env", "ETCDCTL_API=2", "etcdctl", "--endpoints", url, "set", "/a", "b"})
+                   .status == 0;
+    }));
+    Pod pod;
+    const auto refusal = pod.start(DeployedEtcd{{url}, {}});
+    ASSERT_FALSE(refusal);
+    EXPECT_THAT(refusal.error().what, HasSubstr("set quorate.deployedEtcd.giveUp to v2-keys"));
+    EXPECT_FALSE(pod.has_etcd_data());
+    EXPECT_TRUE(pod.start(DeployedEtcd{{url}, {}, {LossKind::v2_keys}}));
+}
+
 }  // namespace
 }  // namespace quorate::cli

@@ -8,6 +8,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/local/store.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -77,6 +78,18 @@ TEST_F(OrderInPod, IsCarriedOutOnce) {
     start_pod();
     EXPECT_EQ(record().epoch, Epoch{2});
     ASSERT_TRUE(receive_snapshot(snapshot, place.volume, order.token, Revision{1}));
+    start_pod();
+    EXPECT_EQ(record().epoch, Epoch{2});
+}
+
+TEST_F(OrderInPod, SwitchesAuthenticationOffOnlyWithConsent) {
+    std::filesystem::create_directories(dir / "data/etcd/member/snap");
+    revisions::SnapshotWriter today(dir / "data/etcd/member/snap/db");
+    today.keep({"auth", "authEnabled", "\1"});
+    ASSERT_TRUE(today.finish_database());
+    EXPECT_FALSE(receive_snapshot(snapshot, place.volume, order.token, Revision{1}));
+    ASSERT_TRUE(receive_snapshot(snapshot, place.volume, order.token, Revision{1}, {},
+                                 {LossKind::authentication}));
     start_pod();
     EXPECT_EQ(record().epoch, Epoch{2});
 }

@@ -244,5 +244,52 @@ TEST_F(Follower, ALeaseOfAnEtcdMayBeUsedBeforeTheCopyAndAfterIt) {
     must(repeater->compare(etcd.client()));
 }
 
+struct EtcdInUseTest : testing::Test {
+    void etcdctl(const std::string& words) {
+        const test::Ran ran = test::run({"sh", "-c", "etcdctl --endpoints " + url + " " + words});
+        ASSERT_EQ(ran.status, 0) << words << ": " << ran.err;
+    }
+    // Whether the switch is made if these words are typed after the copy.
+    bool switches_after(const std::string& words) {
+        must(source->copy(dir / "copy"));
+        etcdctl(words);
+        must(source->close());
+        const bool switches = source->closed_at().has_value();
+        must(source->reopen());
+        return switches;
+    }
+
+    const test::TempDir dir;
+    etcd::test::Cluster old{{}};
+    etcd::Client& client = old.at(0).client();
+    const std::string url = old.at(0).endpoint().client_url;
+    const std::unique_ptr<Source> source =
+        etcd_source(std::shared_ptr<etcd::Client>(&client, [](etcd::Client*) {}), "old",
+                    EtcdInUse{{url}, dir / "scratch"});
+};
+
+TEST_F(EtcdInUseTest, UsersThatChangeAfterTheCopyPreventTheSwitch) {
+    EXPECT_TRUE(switches_after("put a b"));
+    for (const char* words :
+         {"role add reader", "user add alice:one", "user grant-role alice reader",
+          "role grant-permission reader read /a",
+          "user passwd alice --interactive=false <<END\ntwo\nEND", "user delete alice"})
+        EXPECT_FALSE(switches_after(words)) << words;
+    EXPECT_TRUE(switches_after("role list"));
+}
+
+TEST_F(EtcdInUseTest, ALeaseThatHasEndedGetsNoLongTime) {
+    must(source->copy(dir / "copy"));
+    for (const std::int64_t lease : {1, 2}) {
+        etcd::test::must(client.grant(lease, seconds(600), etcd::test::patience));
+        etcdctl("put /lock x --lease " + std::to_string(lease));
+    }
+    etcdctl("lease revoke 2");
+    revisions::LeaseTimes leases;
+    while (leases.size() < 2)
+        leases.merge(must(source->news(seconds(1))).leases);
+    EXPECT_EQ(leases, (revisions::LeaseTimes{{1, seconds(600)}, {2, seconds(5)}}));
+}
+
 }  // namespace
 }  // namespace quorate::migration

@@ -285,6 +285,28 @@ TEST(Postgres, AUserIsRefusedUntilItCanCloseAndReopenTheTable) {
     must(admin->run(insert("a")));
 }
 
+TEST(Postgres, AStandbyIsRefused) {
+    const auto server = test::make_database(DatabaseKind::postgres);
+    if (!server) GTEST_SKIP() << not_installed;
+    const auto connect = [&] { return sql::open_postgres(server->address(), server->password()); };
+    must(must(connect())->run(create_table(DatabaseKind::postgres)));
+    must(must(connect())->run("COPY (SELECT) TO PROGRAM 'cat > standby.signal'"));
+    server->stop();
+    server->start();
+    const auto source = kine_source(connect, "kine");
+    ASSERT_FALSE(source);
+    EXPECT_NE(source.error().what.find("the primary"), std::string::npos) << source.error().what;
+}
+
+TEST(MariaDb, AReadOnlyReplicaIsRefused) {
+    const auto server = test::make_database(DatabaseKind::mariadb, {"--read-only"});
+    if (!server) GTEST_SKIP() << not_installed;
+    const auto source = kine_source(
+        [&] { return sql::open_mariadb(server->address(), server->password()); }, "kine");
+    ASSERT_FALSE(source);
+    EXPECT_NE(source.error().what.find("the primary"), std::string::npos) << source.error().what;
+}
+
 TEST(MariaDb, ABinaryLogThatForbidsTriggersIsNamedBeforeTheCopy) {
     const auto server = test::make_database(DatabaseKind::mariadb, {"--log-bin"});
     if (!server) GTEST_SKIP() << not_installed;

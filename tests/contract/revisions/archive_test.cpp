@@ -164,5 +164,113 @@ with tarfile.open(sys.argv[2], "w:gz") as archive:
     EXPECT_EQ(changes->by_kind.at("pods").back, 1U);
 }
 
+TEST_F(Archives, StopAtTheSizeLimit) {
+    for (const fs::path& backup : backups()) {
+        const auto unpacked =
+            unpack_backup(backup, out / "x.db", {out / "rest", key, Bytes{20'000}});
+        ASSERT_FALSE(unpacked) << backup;
+        EXPECT_NE(unpacked.error().what.find("unpacks to more than"), std::string::npos)
+            << backup << " " << unpacked.error().what;
+        EXPECT_FALSE(fs::exists(out / "x.db")) << backup;
+    }
+}
+
+TEST_F(Archives, StopLongAfterTheEndOfTheirDatabase) {
+    const auto made = test::run(
+        {"sh", "-c",
+         "head -c 400M /dev/zero | cat " + db + " - | zstd -1 -o " + (out / "bomb").string()});
+    ASSERT_EQ(made.status, 0) << made.err;
+    const auto unpacked = unpack_snapshot(out / "bomb", out / "x.db");
+    ASSERT_FALSE(unpacked);
+    EXPECT_NE(unpacked.error().what.find("far longer"), std::string::npos) << unpacked.error().what;
+}
+
+// Leaves 5 rows in state.db, and 10 more in state.db-wal alone.
+constexpr const char* kine_with_log = R"py(
+import os, sqlite3, sys
+db = sqlite3.connect(sys.argv[1], isolation_level=None)
+db.execute("PRAGMA journal_mode = WAL")
+db.execute("CREATE TABLE kine (id INTEGER PRIMARY KEY AUTOINCREMENT, name, created, deleted, create_revision, prev_revision, lease, value, old_value)")
+for row in range(15):
+    db.execute("INSERT INTO kine VALUES (NULL, ?, 1, 0, 0, 0, 0, 'value', NULL)", ["/%d" % row])
+    if row == 4: db.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+os._exit(0)
+)py";
+
+// zip.py METHOD FILE...: with a comment, and to a pipe if standard output is one.
+constexpr const char* zip_files = R"py(
+import sys, zipfile
+with zipfile.ZipFile(sys.stdout.buffer, "w", int(sys.argv[1])) as archive:
+    archive.comment = b"nightly"
+    for name in sys.argv[2:]: archive.write(name)
+)py";
+
+struct KineArchives : testing::Test {
+    // The number of keys, or why there are none. `script` makes `backup` of the two files.
+    static std::string unpack(const std::string& script, const char* backup = "backup") {
+        const test::TempDir dir;
+        std::ofstream(dir / "zip.py") << zip_files;
+        EXPECT_EQ(test::run({"python3", "-c", kine_with_log, dir / "state.db"}).status, 0);
+        const auto made = test::run({"sh", "-ec", "cd " + dir.path().string() + "; " + script});
+        if (made.status != 0) return made.err;
+        const auto unpacked = unpack_snapshot(dir / backup, dir / "x.db");
+        return unpacked ? std::to_string(read_content(dir / "x.db")->keys) : unpacked.error().what;
+    }
+};
+
+// k3s-io/k3s#3115
+TEST_F(KineArchives, GiveTheRowsOfTheirLogToo) {
+    for (const char* script : {
+             "tar czf backup state.db*",
+             "mkdir db; mv state.db* db; tar cf - ./db/state.db-wal db/state.db | zstd -o backup",
+             "gzip state.db state.db-wal; tar cf backup state.db*",
+             "python3 zip.py 8 state.db* > backup",
+             "python3 zip.py 0 state.db-wal state.db > backup",
+             "python3 zip.py 8 state.db* | cat > backup",
+         })
+        EXPECT_EQ(unpack(script), "15") << script;
+    EXPECT_EQ(unpack("gzip state.db state.db-wal", "state.db.gz"), "15");
+    EXPECT_EQ(unpack("gzip state.db", "state.db.gz"), "15");
+    EXPECT_EQ(unpack("gzip state.db-wal", "state.db"), "15");
+    EXPECT_EQ(unpack("tar czf backup state.db"), "5");
+}
+
+TEST_F(KineArchives, WhoseLogCannotBeUsedAreRefused) {
+    const std::map<std::string, std::string> wrong{
+        {"printf XXXX | dd of=state.db-wal conv=notrunc; tar cf backup state.db*", "is damaged"},
+        {"mkdir old; mv state.db-wal old; tar cf backup state.db old", "is not the log of"},
+        {"tar cPf backup $PWD/state.db*", "absolute name"},
+        {"truncate -s +1M state.db-wal; tar cSf backup state.db*", "sparse file"},
+        {"python3 zip.py 0 state.db-wal state.db | cat > backup", "is damaged"},
+    };
+    for (const auto& [script, reason] : wrong) {
+        const std::string said = unpack(script);
+        EXPECT_NE(said.find(reason), std::string::npos) << script << ": " << said;
+    }
+}
+
+TEST_F(KineArchives, WithRowsWithoutEndAreRefused) {
+    const std::string columns = "id, name, created, deleted, create_revision, prev_revision, lease";
+    const std::string endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
+    for (const std::string& schema : {
+             "CREATE VIEW kine(" + columns + ", value) AS " + endless +
+                 "SELECT i, i, 1, 0, 0, 0, 0, i FROM n",
+             "CREATE TABLE kine(" + columns + ", value); CREATE VIEW a AS " + endless +
+                 "SELECT 'kine' AS name, i AS seq FROM n; PRAGMA writable_schema = ON; UPDATE "
+                 "sqlite_master SET "
+                 "name = 'sqlite_sequence', tbl_name = 'sqlite_sequence', sql = replace(sql, 'VIEW "
+                 "a', 'VIEW sqlite_sequence') WHERE name = 'a'",
+             "CREATE TABLE kine(" + columns + ", value AS (zeroblob(900000000)))",
+         }) {
+        const test::TempDir dir;
+        const auto made = test::run(
+            {"python3", "-c",
+             "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])",
+             dir / "state.db", schema});
+        ASSERT_EQ(made.status, 0) << made.err;
+        EXPECT_FALSE(unpack_snapshot(dir / "state.db", dir / "x.db")) << schema;
+    }
+}
+
 }  // namespace
 }  // namespace quorate::revisions

@@ -136,6 +136,45 @@ TEST_F(Deltas, GiveTheStoreOfTheirLastChange) {
     expect_restored(newest());
 }
 
+TEST_F(Deltas, NeedConsentOnlyForLeasesOfUnknownTime) {
+    const auto put = [&](const std::string& key, std::int64_t lease) {
+        etcd::Change change;
+        change.key = key;
+        change.lease = lease;
+        must(client().repeat({change}, patience));
+    };
+    write(1);
+    must(client().grant(1, hours(2), patience));
+    const Revision base = newest();
+    full(base);
+    for (const std::int64_t lease : {2, 3})
+        must(client().grant(lease, hours(2), patience));
+    put("/of-an-earlier-lease", 1);
+    put("/registry/events/a", 2);
+    put("/lock", 3);
+    must(client().erase("/lock", patience));
+    const Revision released = newest();
+    delta(Revision{base.value + 1}, released);
+    EXPECT_TRUE(fetch_with_deltas(*store, dir / "x.db")->losses.empty());
+    put("/lock", 3);
+    delta(Revision{released.value + 1}, newest());
+    EXPECT_EQ(fetch_with_deltas(*store, dir / "y.db")->losses.at(0).kind, LossKind::lease_times);
+}
+
+TEST_F(Deltas, DoNotRecordWhetherUsersHaveChanged) {
+    ASSERT_EQ(test::run({"etcdctl", "--endpoints", cluster.at(0).endpoint().client_url, "role",
+                         "add", "reader"})
+                  .status,
+              0);
+    write(1);
+    const Revision base = newest();
+    full(base);
+    EXPECT_TRUE(fetch_with_deltas(*store, dir / "x.db")->losses.empty());
+    write(1);
+    delta(Revision{base.value + 1}, newest());
+    EXPECT_EQ(fetch_with_deltas(*store, dir / "y.db")->losses.at(0).kind, LossKind::users);
+}
+
 TEST_F(Deltas, AreNotNeeded) {
     write(5);
     full(newest());

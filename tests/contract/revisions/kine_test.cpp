@@ -103,7 +103,7 @@ TEST_F(KineTest, InAnArchiveItIsFoundAsWell) {
     ASSERT_TRUE(server.write("/registry/pods/a", "put /registry/pods/a value"));
     const Keys keys = server.keys();
     server.process().stop(SIGTERM);
-    // In an archive there is no -wal beside it.
+    // This archive has no -wal.
     ASSERT_EQ(test::run({"python3", "-c",
                          "import sqlite3, sys\n"
                          "sqlite3.connect(sys.argv[1]).execute('PRAGMA wal_checkpoint(TRUNCATE)')",

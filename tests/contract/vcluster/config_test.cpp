@@ -341,6 +341,19 @@ TEST_P(VclusterFormer, SyntaxIsConverted) {
     EXPECT_EQ(made.remarks.empty(), is_on) << "it says how to turn etcd on";
 }
 
+TEST(VclusterConvert, KnowsAnOldFileThatSaysNothingAboutItsStore) {
+    for (const char* text :
+         {"vcluster: {image: x}", "isolation: {enabled: true}", "ingress: {enabled: true}",
+          "hostpathMapper: {enabled: true}", "sync: {ingresses: {enabled: true}}"}) {
+        const Converted made = converted(text);
+        EXPECT_NE(made.text, text);
+        EXPECT_TRUE(made.remarks.at(0).starts_with("omitted")) << made.remarks.at(0);
+    }
+    EXPECT_EQ(parsed(converted("replicas: 3\nembeddedEtcd: {enabled: true}").text).replicas, 3U);
+    const std::string today = "sync: {toHost: {ingresses: {enabled: true}}}";
+    EXPECT_EQ(converted(today).text, today);
+}
+
 TEST(VclusterConvert, LeavesTodaysSyntaxAsItIs) {
     const std::string text = with_etcd + "# a comment\n";
     EXPECT_EQ(converted(text).text, text);

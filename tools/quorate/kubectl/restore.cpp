@@ -161,11 +161,18 @@ Result<void> upload(const Cluster& cluster, const RestorePlan& plan, const Scrat
     const auto first = std::find_if(pods.begin(), pods.end(),
                                     [](const Pod& pod) { return pod.ordinal == Ordinal{0}; });
     if (first == pods.end()) return refused("has no replica 0; start it first", cluster.name());
-    const auto sent = cluster.send(
-        *first,
-        {"quorate", "restore", "receive", "--token", plan.token, "--served",
-         std::to_string(plan.served.value), "--parents", revisions::to_json(plan.source.ancestry)},
-        scratch / "packed", upload_deadline);
+    std::vector<std::string> words{"quorate",
+                                   "restore",
+                                   "receive",
+                                   "--token",
+                                   plan.token,
+                                   "--served",
+                                   std::to_string(plan.served.value),
+                                   "--parents",
+                                   revisions::to_json(plan.source.ancestry)};
+    if (const Consent& consent = plan.source.give_up; !consent.empty())
+        words.insert(words.end(), {"--give-up", words_of(consent)});
+    const auto sent = cluster.send(*first, words, scratch / "packed", upload_deadline);
     if (!sent) return tl::unexpected(sent.error());
     return {};
 }
