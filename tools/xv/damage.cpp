@@ -15,11 +15,22 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t page = 4096;
 constexpr std::uint64_t sector = 512;
-constexpr std::uint64_t high_water_offset = 56;  // of a bbolt meta page: pages in use
+// Fields of a bbolt meta page.
+constexpr std::uint64_t root_page_offset = 32;
+constexpr std::uint64_t high_water_offset = 56;
+constexpr std::uint64_t transaction_offset = 64;
 
 std::string read(const fs::path& path) {
     std::ifstream file(path, std::ios::binary);
     return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// Eight bytes, the lowest first.
+std::uint64_t number_at(const std::string& bytes, std::uint64_t offset) {
+    std::uint64_t number = 0;
+    for (std::size_t i = 8; i-- > 0;)
+        number = number << 8 | static_cast<unsigned char>(bytes.at(offset + i));
+    return number;
 }
 
 void overwrite(const fs::path& path, std::uint64_t offset, const std::string& bytes) {
@@ -39,9 +50,7 @@ struct Frame {
 std::vector<Frame> frames_in(const std::string& bytes) {
     std::vector<Frame> frames;
     for (std::uint64_t at = 0; at + 16 <= bytes.size();) {
-        std::uint64_t length = 0;
-        for (std::size_t i = 8; i-- > 0;)
-            length = length << 8 | static_cast<unsigned char>(bytes[at + i]);
+        const std::uint64_t length = number_at(bytes, at);
         if (length == 0) break;
         const std::uint64_t padding = length >> 63 != 0 ? length >> 56 & 7 : 0;
         const std::uint64_t size = 8 + (length & 0x00FF'FFFF'FFFF'FFFF) + padding;
@@ -93,19 +102,26 @@ Result<void> change_value(const fs::path& db, const std::string& value) {
     return {};
 }
 
-// Cuts the file to half of the pages that are in use according to its two meta pages.
-Result<void> cut_pages(const fs::path& db) {
+// A field of the newer of the two meta pages.
+std::uint64_t meta_field(const std::string& db, std::uint64_t offset) {
+    const bool second_is_newer =
+        number_at(db, page + transaction_offset) > number_at(db, transaction_offset);
+    return number_at(db, (second_is_newer ? page : 0) + offset);
+}
+
+// Any page below the high-water mark may be free, depending on when etcd happened to commit, so a
+// cut at a fixed fraction may lose nothing. The root page is read at every start.
+void cut_before_root_page(const fs::path& db, std::error_code& error) {
+    fs::resize_file(db, meta_field(read(db), root_page_offset) * page, error);
+}
+
+// Either only preallocated space is lost, or the root page is lost too.
+void cut_to_half(const fs::path& db, std::error_code& error) {
     const std::string bytes = read(db);
-    std::uint64_t used = 0;
-    for (std::uint64_t meta = 0; meta < 2; ++meta) {
-        std::uint64_t said = 0;
-        for (std::size_t i = 8; i-- > 0;)
-            said = said << 8 |
-                   static_cast<unsigned char>(bytes.at(meta * page + high_water_offset + i));
-        used = std::max(used, said);
-    }
-    fs::resize_file(db, used / 2 * page);
-    return {};
+    std::uint64_t size = bytes.size() / 2;
+    if (size < meta_field(bytes, high_water_offset) * page)
+        size = std::min(size, meta_field(bytes, root_page_offset) * page);
+    fs::resize_file(db, size, error);
 }
 
 bool copy_sparse(const fs::path& from, const fs::path& to) {
@@ -150,10 +166,11 @@ Result<void> damage_files(const fs::path& data, sim::Damage kind, const std::str
         case sim::Damage::db_value:
             return change_value(snap / "db", value);
         case sim::Damage::db_half:
-            fs::resize_file(snap / "db", fs::file_size(snap / "db", error) / 2, error);
+            cut_to_half(snap / "db", error);
             break;
         case sim::Damage::db_pages:
-            return cut_pages(snap / "db");
+            cut_before_root_page(snap / "db", error);
+            break;
         case sim::Damage::db_lost:
             fs::remove(snap / "db", error);
             break;
