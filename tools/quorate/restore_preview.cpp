@@ -27,6 +27,27 @@ std::int64_t first_revision(const RestorePreview& preview) {
     return (last.value + revision_jump()) / 1'000'000 * 1'000'000;
 }
 
+std::string signature_in_words(const BackupOwner& owner, const Source& source) {
+    if (owner.signer.empty())
+        return "It is NOT SIGNED, so anybody who can write to the store may have made it";
+    if (owner.signer == source.asker.signer) return "It is signed by this cluster's key";
+    if (!source.signers.empty()) return "It is signed by the key that you gave";
+    return "It is signed by " + owner.signer + "; to check that key against yours, add --signed-by";
+}
+
+// Empty for a file, which does not say whose it is.
+std::string origin_in_words(const RestorePreview& preview) {
+    const Source& source = preview.plan.source;
+    if (source.ancestry.empty()) return "";
+    const BackupOwner& owner = source.ancestry.front().parent;
+    const char* const whose = preview.other.value.empty()       ? "this cluster"
+                              : owner.name == source.asker.name ? "an earlier cluster of this name"
+                                                                : "another cluster";
+    return "This backup is of " + std::string(whose) + ", " + owner.name + " (id " +
+           owner.lineage.value.substr(0, 8) + ", timeline " + timeline_text(owner.timeline) +
+           ").\n" + signature_in_words(owner, source) + ".\n";
+}
+
 }  // namespace
 
 tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
@@ -44,7 +65,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.at = fetched->at;
     preview.content = *content;
     preview.losses = fetched->losses;
-    preview.plan.source = source;
+    preview.plan.source = wanted;
     preview.plan.source.name = fetched->snapshot;
     preview.plan.source.moment = {.revision = fetched->revision};
     preview.plan.source.sha256 = fetched->sha256;
@@ -93,11 +114,9 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
     std::string given_up = auth == AuthStep::admit_agents ? admission_in_words() + "\n" : "";
     for (const Loss& loss : losses)
         given_up += "will give up " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
-    return (other.value.empty() ? std::string()
-                                : "This snapshot is from another cluster, " + other.value + ".\n") +
-           "will restore " + plan.name + (at == Instant{} ? "" : ", as of " + utc_text(at)) +
-           ": revision " + std::to_string(content.revision.value) + ", " +
-           render_keys(content.keys) + "; " +
+    return origin_in_words(preview) + "will restore " + plan.name +
+           (at == Instant{} ? "" : ", as of " + utc_text(at)) + ": revision " +
+           std::to_string(content.revision.value) + ", " + render_keys(content.keys) + "; " +
            (changes ? "the cluster is at revision " + std::to_string(plan.served.value) + "\n" +
                           render(*changes)
                     : "no member is serving, so the snapshot cannot be compared with the current "
@@ -128,6 +147,12 @@ Json json_of(const RestorePreview& preview) {
                  {"adds_agents_user", auth == AuthStep::admit_agents},
                  {"losses", Json::array()},
                  {"token", plan.token.empty() ? Json() : Json(plan.token)}};
+    if (!plan.source.ancestry.empty()) {
+        const BackupOwner& owner = plan.source.ancestry.front().parent;
+        json["cluster_name"] = owner.name;
+        json["timeline"] = timeline_text(owner.timeline);
+        json["signer"] = owner.signer.empty() ? Json() : Json(owner.signer);
+    }
     for (const Loss& loss : losses)
         json["losses"].push_back({{"kind", word_of(loss.kind)}, {"text", loss.text}});
     if (takes) json["takes"] = {{"away_us", takes->away.us}, {"whole_us", takes->whole.us}};
