@@ -6,6 +6,7 @@
 #include "core/lifecycles/alarm.hpp"
 #include "core/lifecycles/authority.hpp"
 #include "core/lifecycles/backup.hpp"
+#include "core/lifecycles/backup_run.hpp"
 #include "core/lifecycles/cluster.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
@@ -299,6 +300,8 @@ std::string because_of(RuleId rule) {
     for (const LifecycleRules& lifecycle : all_rules())
         for (const RuleText& row : lifecycle.rows)
             if (row.id == rule) return std::string(row.because);
+    for (const RuleText& row : backup_run_rules())
+        if (row.id == rule) return std::string(row.because);
     for (const RuleText& row : migration_rules())
         if (row.id == rule) return std::string(row.because);
     for (const VolumeRowText& row : volume_table())

@@ -21,6 +21,7 @@ core_rules = static_library('core_rules',
   'rules/backup_health.cpp',
   'rules/partial_restore.cpp',
   'rules/authentication.cpp',
+  'rules/backup_results.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 
@@ -30,7 +31,7 @@ gcc = compiler.get_id() == 'gcc'
 core_lifecycles = static_library('core_lifecycles',
   'lifecycles/alarm.cpp', 'lifecycles/authority.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
   'lifecycles/process.cpp', 'lifecycles/membership_change.cpp', 'lifecycles/replica.cpp', 'lifecycles/space.cpp',
-  'lifecycles/volume.cpp', 'lifecycles/migration.cpp',
+  'lifecycles/volume.cpp', 'lifecycles/migration.cpp', 'lifecycles/backup_run.cpp',
   include_directories: root, link_with: core_rules, dependencies: boost,
   cpp_pch: gcc ? 'lifecycles/precompiled.hpp' : [],
   cpp_args: ['-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])

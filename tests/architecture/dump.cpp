@@ -6,6 +6,7 @@
 
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
+#include "core/lifecycles/backup_run.hpp"
 #include "core/lifecycles/migration.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/recovery_table.hpp"
@@ -35,6 +36,7 @@ Json lifecycles() {
     Json all = Json::array();
     for (const auto& [machine, rows] : all_rules())
         all.push_back(lifecycle(machine_name(machine), phase_name(machine, 0), rows));
+    all.push_back(lifecycle("backup_run", "starting", backup_run_rules()));
     all.push_back(lifecycle("migration", "planned", migration_rules()));
     return all;
 }

@@ -23,6 +23,9 @@ test('sim_boundary_pairs', sim_tests, args: '--gtest_filter=' + pairs, env: boun
 test('sim', sim_tests, args: '--gtest_filter=-Lives.*:' + boundaries + ':' + pairs, env: boundaries_env,
   suite: 'property', timeout: 900)
 
+test('sim_backups', executable('sim_backups', 'sim_backup_test.cpp',
+  include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: 'property', timeout: 900)
+
 # Only useful together with another build, which --long makes.
 test('sim_digests', executable('sim_digests', 'sim_digests.cpp',
   include_directories: root, link_with: sim_lib, dependencies: gtest_main_optimized),

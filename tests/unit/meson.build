@@ -20,6 +20,9 @@ test('core', executable('core_test',
   'core_partial_restore_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
+test('core_backup_run', executable('core_backup_run_test', 'core_backup_run_test.cpp',
+  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
+
 # Events, decisions, states and records as bytes.
 test('wire_messages', executable('wire_messages_test',
   'wire_messages_test.cpp', 'wire_releases_test.cpp', 'wire_schema_test.cpp',

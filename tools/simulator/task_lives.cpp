@@ -1,0 +1,51 @@
+// quorate sim migrations and quorate sim backups: simulated lives of the lifecycles that run
+// outside of the agents, with faults.
+#include <iostream>
+
+#include "sim/backup/life.hpp"
+#include "sim/migration/life.hpp"
+#include "tools/simulator/swarm.hpp"
+#include "tools/simulator/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+template <class Live>
+Exit live_seeds(const std::string& range, const Live& live) {
+    const auto seeds = parse_seeds(range);
+    if (!seeds)
+        return fail(Exit::usage, "--seeds: \"" + range + "\" is not a range such as 1..20000");
+    const auto [first, last] = *seeds;
+    for (std::uint64_t seed = first;; ++seed) {
+        const auto life = live(seed);
+        if (!life.broken.empty()) {
+            std::cout << "FAIL seed=" << seed << " " << life.broken << "\n" << life.story;
+            return Exit::failed;
+        }
+        if (seed != last) continue;
+        std::cout << "PASS seeds=" << range << "\n" << (first == last ? life.story : "");
+        return Exit::ok;
+    }
+}
+
+template <class Live>
+void add_lives(const Verb& verb, const char* default_seeds, const Live& live) {
+    auto seeds = std::make_shared<std::string>(default_seeds);
+    verb.add_option("--seeds", *seeds, "range of seeds; 7..7 prints each step of seed 7")
+        .show_default();
+    verb.runs([seeds, live] { return live_seeds(*seeds, live); });
+}
+
+}  // namespace
+
+void add_migrations(const Verb& program) {
+    add_lives(program.add_verb("migrations", "simulates migrations from kine under faults"),
+              "1..20000", [](std::uint64_t seed) { return sim::live_migration(seed); });
+}
+
+void add_backups(const Verb& program) {
+    add_lives(program.add_verb("backups", "simulates continuous backups to a store with faults"),
+              "1..2000", [](std::uint64_t seed) { return sim::live_backup(seed); });
+}
+
+}  // namespace quorate::cli
