@@ -224,7 +224,7 @@ Answer<std::uint64_t> auth_revision_metric(const Url& url, const std::optional<T
         std::from_chars(text.data() + at + line.size(), text.data() + text.size(), number);
     if (number >= 0 && number < 1e18) return static_cast<std::uint64_t>(number);
     return Refused{Refusal::not_possible,
-                   "etcd 3.4 tells of changed users only through the metric "
+                   "etcd 3.4 reports changed users only through the metric "
                    "etcd_debugging_auth_revision, and /metrics on its client port lacks it"};
 }
 

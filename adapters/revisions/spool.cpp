@@ -51,10 +51,10 @@ Result<std::uint64_t> copy(store::ObjectStore& from, const std::string& name,
     return size;
 }
 
-// An encrypted one cannot be looked into.
+// An encrypted one cannot be looked into, and a note is text.
 Result<void> check(store::ObjectStore& files, const Piece& piece) {
     LeaseTimes ignored;
-    if (piece.encrypted) return files.read(piece.object, ignore);
+    if (piece.encrypted || piece.first == Revision{}) return files.read(piece.object, ignore);
     return read_piece(
         files, piece, {}, [](const etcd::Change&) {}, ignored);
 }
@@ -64,14 +64,21 @@ std::string snapshot_before(const std::string& piece) {
     return piece.substr(0, piece.find('.', piece.find('.') + 1));
 }
 
+// A note that users have changed travels as a piece without revisions, so it is sent first.
+std::optional<Piece> spooled_piece(const store::Object& object, const std::string& snapshot) {
+    if (users_changed_at({object}, snapshot)) return Piece{object.name, {}, {}, {}};
+    return piece_of(object.name, snapshot);
+}
+
 // By snapshot, the oldest first.
 std::map<std::string, std::vector<Piece>> pieces_in(store::ObjectStore& files) {
     std::map<std::string, std::vector<Piece>> all;
     const auto objects = files.objects();
     if (!objects) return all;
-    for (const auto& [name, size] : *objects) {
-        const std::string snapshot = snapshot_before(name);
-        if (auto piece = piece_of(name, snapshot)) all[snapshot].push_back(std::move(*piece));
+    for (const store::Object& object : *objects) {
+        const std::string snapshot = snapshot_before(object.name);
+        if (auto piece = spooled_piece(object, snapshot))
+            all[snapshot].push_back(std::move(*piece));
     }
     for (auto& [snapshot, pieces] : all)
         std::sort(pieces.begin(), pieces.end(),
@@ -94,7 +101,7 @@ class StoreWithSpool final : public store::ObjectStore {
             stored.insert(one.name);
         for (const store::Object& one : *spooled) {
             const std::string snapshot = snapshot_before(one.name);
-            if (!piece_of(one.name, snapshot) || stored.contains(one.name) ||
+            if (!spooled_piece(one, snapshot) || stored.contains(one.name) ||
                 !stored.contains(manifest_object(snapshot)))
                 continue;
             waiting_.insert(one.name);
@@ -162,6 +169,7 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
             const fs::path file = pieces_ / piece.object;
             if (auto good = check(**files, piece); !good) {
                 sent.left.push_back(good.error());
+                sent.has_hole |= base == snapshot;
                 static_cast<void>(move_durably(file, file.string() + ".damaged").has_value());
                 continue;
             }

@@ -36,6 +36,7 @@ class Spool {
     struct Sent {
         std::uint64_t size = 0;       // in bytes
         bool lacks_snapshot = false;  // the one that was named is not in the store
+        bool has_hole = false;        // a file with changes after that snapshot could not be read
         // What stays here, and why. Files that cannot be read are renamed to NAME.damaged.
         std::vector<Failure> left;
     };

@@ -14,8 +14,10 @@ namespace quorate::revisions {
 namespace {
 
 constexpr Span quiet_time = seconds(60);
-constexpr Span lease_deadline = seconds(5);
-constexpr Span lease_default = hours(1);  // of one that ended before it could be asked for
+constexpr Span member_deadline = seconds(5);
+// For a lease that ended before it could be asked for. No lease is granted for less, so none comes
+// back with more than it had; etcd raises this to its own minimum.
+constexpr Span shortest_lease = seconds(1);
 constexpr Span proof_deadline = minutes(5);
 
 bool is_renewed_all_the_time(std::string_view key) {
@@ -29,14 +31,16 @@ TailWriter::TailWriter(NewSnapshot snapshot, Protection protection)
     : snapshot_(std::move(snapshot.manifest)),
       protection_(std::move(protection)),
       log_(std::move(snapshot.log)),
-      reached_(snapshot_.content.revision),
+      began_(snapshot_.content.revision),
+      reached_(began_),
+      users_{snapshot_.content.auth.revision, snapshot_.content.auth.enabled},
+      users_same_at_(began_),
       written_until_(snapshot_.taken_at),
       written_at_(clock::since_boot()) {}
 
 TailWriter TailWriter::go_on(const Position& position, Protection protection) {
     TailWriter writer({position.snapshot, {}}, std::move(protection));
-    writer.knows_snapshot_ = false;
-    writer.reached_ = position.reached;
+    writer.began_ = writer.reached_ = writer.users_same_at_ = position.reached;
     writer.last_ = LastRevision(position.last);
     return writer;
 }
@@ -44,8 +48,9 @@ TailWriter TailWriter::go_on(const Position& position, Protection protection) {
 Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& newest,
                                      Protection protection) {
     TailWriter writer({newest.snapshot, {}}, std::move(protection));
-    writer.unread_ = Unread{{}, {}, {newest.pieces.begin(), newest.pieces.end()}};
-    writer.reached_ = newest.revision;
+    writer.began_ = writer.reached_ = writer.users_same_at_ = newest.revision;
+    writer.join(newest);
+    writer.is_urgent_ = true;  // until its next piece, the chain seems as old as its last one
     writer.written_until_ = newest.complete_at;
     if (newest.pieces.empty()) return writer;
     LeaseTimes ignored;
@@ -57,31 +62,78 @@ Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& new
     return writer;
 }
 
-bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes) {
+bool TailWriter::join(const Point& newest) {
+    if (newest.snapshot.name != snapshot_.name || newest.revision < began_) return false;
+    unread_ = Unread{{}, {}, {newest.pieces.begin(), newest.pieces.end()}, began_};
+    std::erase_if(unread_->pieces, [&](const Piece& piece) { return piece.first > began_; });
+    return true;
+}
+
+Revision TailWriter::written() const {
+    return pending_.empty() ? reached_ : Revision{pending_.front().revision.value - 1};
+}
+
+bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, Instant until) {
     const auto fresh = std::find_if(changes.begin(), changes.end(),
                                     [&](const auto& change) { return change.revision > reached_; });
     if (!last_.is_still(std::span(changes.begin(), fresh))) return false;
-    pending_until_ = clock::wall();
+    pending_until_ = until;
+    std::set<std::int64_t> leases = std::exchange(unanswered_leases_, {});
     for (auto change = fresh; change != changes.end(); ++change) {
         if (change->revision.value > reached_.value + 1) return false;
         reached_ = change->revision;
         last_.add(*change);
         log_.add(key_of(*change), change->record);
-        note_lease(member, change->lease);
+        if (change->lease != 0 && !leases_.contains(change->lease)) leases.insert(change->lease);
         is_urgent_ |= !is_renewed_all_the_time(change->key);
         pending_size_ += change->record.size();
         pending_.push_back(std::move(*change));
     }
+    ask_for_leases(member, std::move(leases));
     if (pending_.empty()) written_until_ = pending_until_;
     return true;
 }
 
+Result<bool> TailWriter::has_users_of(etcd::Client& member) {
+    if (users_changed_) return false;
+    const auto answer = member.auth_status(users_, member_deadline);
+    const auto* now = std::get_if<etcd::AuthStatus>(&answer);
+    if (now == nullptr) {
+        const auto* no = std::get_if<Refused>(&answer);
+        return unavailable("does not report whether its users have changed: " +
+                               (no != nullptr ? no->text : std::get<Unknown>(answer).text),
+                           "etcd");
+    }
+    if (now->revision != users_.revision || now->enabled != users_.enabled) {
+        users_changed_ = must_note_users_ = true;
+        return false;
+    }
+    users_ = *now;
+    users_same_at_ = reached_;
+    return true;
+}
+
 bool TailWriter::is_due() const {
-    return !pending_.empty() && (is_urgent_ || clock::since_boot() >= written_at_ + quiet_time);
+    return must_note_users_ ||
+           (!pending_.empty() && (is_urgent_ || clock::since_boot() >= written_at_ + quiet_time));
+}
+
+Result<void> TailWriter::note_users(store::ObjectStore& to) const {
+    auto noted = note_users_changed(to, snapshot_.name, users_same_at_);
+    if (noted) return noted;
+    const auto objects = to.objects();  // an earlier attempt or writer may have left the same
+    const auto earlier = objects ? users_changed_at(*objects, snapshot_.name) : std::nullopt;
+    return earlier && *earlier <= users_same_at_ ? Result<void>() : noted;
 }
 
 Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
-    if (pending_.empty()) return 0;
+    // The note goes first, so that no restore has these changes without it.
+    if (must_note_users_)
+        if (auto noted = note_users(to); !noted) return tl::unexpected(noted.error());
+    if (pending_.empty()) {
+        must_note_users_ = false;
+        return 0;
+    }
     const auto size = write_piece(to, snapshot_, pending_, leases_, pending_until_, protection_);
     if (!size) {
         // Perhaps only the answer was lost: then there is an object of this name, for ever.
@@ -92,7 +144,7 @@ Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
     leases_.clear();
     pending_.clear();
     pending_size_ = 0;
-    is_urgent_ = false;
+    is_urgent_ = must_note_users_ = false;
     written_at_ = clock::since_boot();
     return size;
 }
@@ -124,7 +176,8 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
         LogHash log;
         LeaseTimes ignored;
         const auto add = [&](const etcd::Change& change) {
-            if (change.revision > unread_->reached) log.add(key_of(change), change.record);
+            if (change.revision > unread_->reached && change.revision <= unread_->last)
+                log.add(key_of(change), change.record);
         };
         if (auto read = read_piece(store, piece, {}, add, ignored); !read)
             return tl::unexpected(read.error());
@@ -155,11 +208,21 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
     return true;
 }
 
-void TailWriter::note_lease(etcd::Client& member, std::int64_t id) {
-    if (id == 0 || !known_leases_.insert(id).second) return;
-    const auto answer = member.lease_granted(id, lease_deadline);
-    const auto* granted = std::get_if<Span>(&answer);
-    leases_[id] = granted != nullptr && granted->us > 0 ? *granted : lease_default;
+// Once for each piece, because a client may grant the same id again with another time.
+void TailWriter::ask_for_leases(etcd::Client& member, std::set<std::int64_t> ids) {
+    for (const std::int64_t id : ids) {
+        // A member that does not answer would cost the deadline for each of them.
+        const auto answer = unanswered_leases_.empty() ? member.lease_granted(id, member_deadline)
+                                                       : etcd::Answer<Span>(Unknown{});
+        const auto* granted = std::get_if<Span>(&answer);
+        if (granted == nullptr) unanswered_leases_.insert(id);
+        if (granted != nullptr && granted->us > 0) {
+            leases_[id] = *granted;
+            known_leases_.insert(id);
+        } else if (!known_leases_.contains(id)) {
+            leases_[id] = shortest_lease;
+        }
+    }
 }
 
 }  // namespace quorate::revisions

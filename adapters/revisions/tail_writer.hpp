@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/log_hash.hpp"
@@ -37,21 +38,32 @@ class TailWriter {
     // changes are damaged.
     static Result<TailWriter> go_on(store::ObjectStore& store, const Point& newest,
                                     Protection protection = {});
-    // The same without the store, and without what prove() needs.
+    // The same without the store, and without what prove() needs until join().
     static TailWriter go_on(const Position& position, Protection protection);
+
+    // For one that went on from a position: takes what prove() needs from the newest point in the
+    // store. False: that is of another snapshot, or ends before the position.
+    bool join(const Point& newest);
 
     const Manifest& snapshot() const { return snapshot_; }
     Revision reached() const { return reached_; }  // the newest that was taken
+    Revision written() const;                      // the newest that was written
     Position position(Instant stored_until) const {
         return {snapshot_, reached_, last_.digest(), stored_until};
     }
     // So much waits to be written that no more may be taken.
     bool is_full() const { return pending_size_ > pending_max; }
+    bool has_unwritten() const { return !pending_.empty() || must_note_users_; }
+    Instant read_until() const { return pending_until_; }     // all changes before it were taken
     Instant written_until() const { return written_until_; }  // all changes before it were written
 
-    // `changes`: from `reached` on. False: the cluster's history is not the one that was written
-    // here, as after a restore.
-    bool take(etcd::Client& member, std::vector<etcd::Change> changes);
+    // `changes`: from `reached` on, all that were made before `until`. False: the cluster's history
+    // is not the one that was written here, as after a restore.
+    bool take(etcd::Client& member, std::vector<etcd::Change> changes,
+              Instant until = clock::wall());
+    // To be asked after take(): whether the member's users, roles and switch for authentication are
+    // still those of the snapshot. Once they are not, write() leaves a note of it.
+    Result<bool> has_users_of(etcd::Client& member);
 
     // Objects of Kubernetes are due at once, and after a minute also what its control plane renews
     // all the time. These would cost an object each few seconds.
@@ -69,7 +81,6 @@ class TailWriter {
     Result<bool> read_back(store::ObjectStore& store, const std::filesystem::path& workplace,
                            Span during);
 
-    bool can_prove() const { return knows_snapshot_; }
     // Compares the snapshot and all changes after it with the member's own hash. False: it gave
     // none. Refused: they differ. Only after read_back() has returned true.
     Result<bool> prove(etcd::Client& member);
@@ -82,22 +93,29 @@ class TailWriter {
         LogHash log;  // of what was read
         Revision reached;
         std::deque<Piece> pieces;
+        Revision last;  // the changes after it were taken here
     };
 
-    void note_lease(etcd::Client& member, std::int64_t id);
+    void ask_for_leases(etcd::Client& member, std::set<std::int64_t> ids);
+    Result<void> note_users(store::ObjectStore& to) const;
 
     Manifest snapshot_;
     Protection protection_;
-    bool knows_snapshot_ = true;
     LogHash log_;  // without what is unread
     std::optional<Unread> unread_;
+    Revision began_;  // this writer has taken the changes after it
     Revision reached_;
     LastRevision last_;
-    std::vector<etcd::Change> pending_;  // taken and not written yet
-    std::size_t pending_size_ = 0;       // in bytes
-    Instant pending_until_;              // all changes before it were taken
-    LeaseTimes leases_;
-    std::set<std::int64_t> known_leases_;
+    std::vector<etcd::Change> pending_;         // taken and not written yet
+    std::size_t pending_size_ = 0;              // in bytes
+    Instant pending_until_;                     // all changes before it were taken
+    LeaseTimes leases_;                         // for the next piece
+    std::set<std::int64_t> known_leases_;       // some piece has, or gets, their true time
+    std::set<std::int64_t> unanswered_leases_;  // are asked for again
+    etcd::AuthStatus users_;                    // of the snapshot
+    Revision users_same_at_;                    // the member still had them at this revision
+    bool users_changed_ = false;
+    bool must_note_users_ = false;
     Instant written_until_;
     Instant written_at_;  // since boot
     bool is_urgent_ = false;

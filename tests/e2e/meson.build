@@ -103,4 +103,12 @@ foreach release : ['3.4', '3.5', '3.6', '3.7']
     timeout: 900)
 endforeach
 
+backup_run_tests = executable('backup_run', 'backup_run_test.cpp',
+  include_directories: root, link_with: [e2e_support, adapters_revisions],
+  dependencies: [gtest_main_optimized, json, threads])
+test('e2e-backup-run', backup_run_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
+  env: {'QUORATE_E2E_ETCD': '3.4', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 600)
+test('e2e-backup-run-long', backup_run_tests, suite: ['e2e', 'long'], args: '--gtest_filter=*RunningBackup.*',
+  env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
 subdir('hostile')

@@ -16,7 +16,6 @@
 namespace quorate::cli {
 namespace {
 
-constexpr Span pause_after_failed_drill = hours(24);
 constexpr int niceness = 10;  // etcd and its clients go first
 
 }  // namespace
@@ -32,71 +31,66 @@ Result<std::optional<revisions::Schedule>> drills_of(const std::string& text) {
     return *drills;
 }
 
+Result<Instant> last_drill_in(store::ObjectStore& store, const Lineage& cluster) {
+    const auto listed = revisions::list_snapshots(store);
+    if (!listed) return tl::unexpected(listed.error());
+    Instant last;
+    for (const revisions::Manifest& one : listed->snapshots)
+        if (one.origin.lineage == cluster)
+            last = std::max(last, revisions::drilled_at(listed->objects, one.name));
+    return last;
+}
+
 Drill::Drill(std::optional<revisions::Schedule> schedule, std::string place, std::string etcd)
     : schedule_(std::move(schedule)), place_(std::move(place)), etcd_(std::move(etcd)) {}
 
 Drill::~Drill() {
     if (!child_) return;
     child_.reset();
-    std::error_code error;  // the copy of the database that it has left
-    delete_abandoned_scratch(std::filesystem::temp_directory_path(error));
+    delete_abandoned_scratch(workplace_);  // the copy of the database that it has left
 }
 
-bool Drill::step(const revisions::Manifest& newest, store::ObjectStore& store) {
-    if (!schedule_) return true;
-    if (child_) {
-        loop_.run_for(milliseconds(1));
-        return !exit_ || end(store, *exit_) || snapshot_ != newest.name;
-    }
-    if (!next_ && !find_last(store, newest.origin.lineage)) return true;
-    if (clock::wall() >= *next_) begin(newest.name, store);
-    return true;
+bool Drill::is_scheduled() const { return next_ && clock::wall() >= *next_; }
+
+void Drill::succeeded_earlier(Instant at) {
+    succeeded_at_ = at;
+    next_ = next_time(*schedule_, std::min(at, clock::wall()));
 }
 
-// Another process may have made it. False: the store does not answer.
-bool Drill::find_last(store::ObjectStore& store, const Lineage& cluster) {
-    const auto listed = revisions::list_snapshots(store);
-    if (!listed && listed.error().kind != FailureKind::refused) return false;
-    if (listed)
-        for (const revisions::Manifest& one : listed->snapshots)
-            if (one.origin.lineage == cluster)
-                succeeded_at_ =
-                    std::max(succeeded_at_, revisions::drilled_at(listed->objects, one.name));
-    next_ = next_time(*schedule_, succeeded_at_);
-    return true;
-}
-
-void Drill::begin(const std::string& snapshot, store::ObjectStore& store) {
-    snapshot_ = snapshot;
+void Drill::begin(const std::string& name, const Result<std::filesystem::path>& workplace) {
+    snapshot_ = name;
+    const auto fail_with = [this](const Failure& failure) {
+        exit_ = ChildExit{.status = static_cast<int>(Exit::failed), .last_line = text_of(failure)};
+    };
+    if (!workplace) return fail_with(workplace.error());
+    workplace_ = *workplace;
     process::Spec spec;
     spec.program = own_program();
-    spec.arguments = {"snapshot", "verify", place_, snapshot};
+    spec.arguments = {"snapshot", "verify", place_, name};
     if (!etcd_.empty()) spec.arguments.insert(spec.arguments.end(), {"--etcd", etcd_});
     spec.environment = whole_environment();
+    std::erase_if(spec.environment,
+                  [](const std::string& one) { return one.starts_with("TMPDIR="); });
+    spec.environment.push_back("TMPDIR=" + workplace_.string());
     auto child = process::Child::spawn(loop_, std::move(spec),
                                        [this](const ChildExit& exit) { exit_ = exit; });
-    if (!child) {
-        end(store, {.status = static_cast<int>(Exit::failed), .last_line = text_of(child.error())});
-        return;
-    }
+    if (!child) return fail_with(child.error());
     child_ = std::move(*child);
     ::setpriority(PRIO_PROCESS, static_cast<id_t>(child_->pid()), niceness);
 }
 
-bool Drill::end(store::ObjectStore& store, const ChildExit how) {
+std::optional<BackupOutcome> Drill::ended() {
+    if (child_) loop_.run_for(milliseconds(1));
+    if (!exit_) return std::nullopt;
+    const ChildExit how = *std::exchange(exit_, std::nullopt);
     child_.reset();
-    exit_.reset();
-    const Instant now = clock::wall();
-    next_ = next_time(*schedule_, now);
+    next_ = next_time(*schedule_, clock::wall());
     if (how.status == 0 && how.signal == 0) {
-        succeeded_at_ = now;
+        succeeded_at_ = clock::wall();
+        summary_ = how.last_line;
         trouble_.clear();
-        if (auto noted = revisions::note_drill(store, snapshot_, now, how.last_line); !noted)
-            warn("the drill restored the backup, but the result cannot be saved: " +
-                 text_of(noted.error()));
-        return true;
+        return BackupOutcome::done;
     }
-    next_ = std::min(*next_, now + pause_after_failed_drill);
     constexpr std::string_view own_name = "quorate: ";
     const std::string cause =
         how.signal != 0 ? "the process was killed; running a second etcd needs more memory"
@@ -105,7 +99,8 @@ bool Drill::end(store::ObjectStore& store, const ChildExit how) {
     trouble_ = "the drill failed to restore " + snapshot_ + ": " + cause +
                "; to try it by hand: quorate snapshot verify " + as_word(place_) + " " + snapshot_;
     warn(trouble_);
-    return how.status != static_cast<int>(Exit::snapshot);
+    const bool is_damaged = how.status == static_cast<int>(Exit::snapshot);
+    return is_damaged ? BackupOutcome::unrestorable : BackupOutcome::failed;
 }
 
 }  // namespace quorate::cli

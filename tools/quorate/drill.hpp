@@ -3,6 +3,7 @@
 // new changes need not wait for it.
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,40 +13,47 @@
 #include "adapters/revisions/schedule.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/store/object_store.hpp"
+#include "core/model/backup_run.hpp"
 
 namespace quorate::cli {
 
 // Of the option --drill; empty: there are none.
 Result<std::optional<revisions::Schedule>> drills_of(const std::string& text);
 
+// When a drill of this cluster last passed, by whichever process; 0: never.
+Result<Instant> last_drill_in(store::ObjectStore& store, const Lineage& cluster);
+
+// Times are since the Unix epoch.
 class Drill {
   public:
     // `schedule`: nullopt for none. `place`: of the store. `etcd`: empty for the one in PATH.
     Drill(std::optional<revisions::Schedule> schedule, std::string place, std::string etcd);
     ~Drill();  // ends one that runs
 
-    // Begins one when it is due, and warns when it has failed. False: the newest snapshot is
-    // damaged.
-    bool step(const revisions::Manifest& newest, store::ObjectStore& store);
+    bool is_scheduled() const;
+    const std::string& snapshot() const { return snapshot_; }  // of the last one
+    Instant succeeded_at() const { return succeeded_at_; }     // 0: never
+    const std::string& summary() const { return summary_; }    // of the one that succeeded then
+    const std::string& trouble() const { return trouble_; }    // of the last one; empty: none
 
-    bool runs() const { return child_ != nullptr; }
-    Instant succeeded_at() const { return succeeded_at_; }   // since the Unix epoch; 0: never
-    const std::string& trouble() const { return trouble_; }  // of the last one; empty: none
+    void succeeded_earlier(Instant at);
+    // `workplace`: a directory with room for two copies of the database, or why there is none.
+    void begin(const std::string& name, const Result<std::filesystem::path>& workplace);
+    // Returns each end once: done, failed, or unrestorable. Warns unless it is done.
+    std::optional<BackupOutcome> ended();
 
   private:
-    bool find_last(store::ObjectStore& store, const Lineage& cluster);
-    void begin(const std::string& snapshot, store::ObjectStore& store);
-    bool end(store::ObjectStore& store, ChildExit how);
-
     const std::optional<revisions::Schedule> schedule_;
     const std::string place_;
     const std::string etcd_;
     Loop loop_;
     std::optional<ChildExit> exit_;
     std::unique_ptr<process::Child> child_;
-    std::string snapshot_;  // that it restores
+    std::filesystem::path workplace_;
+    std::string snapshot_;
     std::optional<Instant> next_;
     Instant succeeded_at_;
+    std::string summary_;
     std::string trouble_;
 };
 
