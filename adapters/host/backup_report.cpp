@@ -62,6 +62,7 @@ nlohmann::json backup_json(const BackupReport& report) {
     using nlohmann::json;
     json all = object_in_report(report.progress.json);
     all["running"] = report.running;
+    all.erase("problem");  // the report may come from another pod, and only the agent judges it
     if (report.problem) {
         all["problem"] = finding_json(*report.problem);
         all["problem"]["topic"] = "backup";

@@ -129,7 +129,9 @@ Exit run_backup_pod(const std::filesystem::path& config) {
     };
     Loop loop;
     Tasks tasks(loop, 1);
-    host::Backup backup(loop, tasks, spec, [](log::Level, const std::string& line) { warn(line); });
+    host::Backup backup(loop, tasks, spec, [](log::Level, const std::string& line) {
+        std::cout << line << std::endl;
+    });
     const auto server = http::Server::start(
         loop, "0.0.0.0:" + std::to_string(host::backup_pod_port), {[&](const http::Call& call) {
             if (call.path != host::backup_pod_page) return http::Page{404, ""};

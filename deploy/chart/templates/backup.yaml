@@ -98,6 +98,7 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}, {key: tls.crt, path: client.crt}, {key: tls.key, path: client.key}]
               - secret:
                   name: {{ $name }}-backup-key
+                  items: [{key: backup-signing.key, path: backup-signing.key}]
         - name: config
           configMap:
             name: {{ $name }}-config

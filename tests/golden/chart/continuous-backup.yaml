@@ -471,6 +471,7 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}, {key: tls.crt, path: client.crt}, {key: tls.key, path: client.key}]
               - secret:
                   name: q-backup-key
+                  items: [{key: backup-signing.key, path: backup-signing.key}]
         - name: config
           configMap:
             name: q-config
