@@ -399,8 +399,8 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     etcdctl(0, {"put", "/registry/secrets/ns/b", "now"});
 
     const std::string plan = must_quorate({"restore", "plan", store, "q"});
-    EXPECT_TRUE(has(plan, "pods     0     0     1")) << plan;
-    EXPECT_TRUE(has(plan, "secrets  1     0     0")) << plan;
+    EXPECT_TRUE(has(plan, "pods            0                0            1")) << plan;
+    EXPECT_TRUE(has(plan, "secrets         1                0            0")) << plan;
     const Words apply{"restore", "apply", store, "--token", word_after(plan, "--token"), "q"};
     EXPECT_TRUE(has(must_quorate(apply), "restored"));
     EXPECT_EQ(etcdctl(2, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
