@@ -76,7 +76,7 @@ std::string describe_candidates(store::ObjectStore& store, const Listed& listed,
     for (std::size_t n = 0; n < std::min(candidates.size(), candidates_shown_max); ++n) {
         const Manifest& one = listed.snapshots[candidates[n]];
         const auto pieces = pieces_of(listed.objects, one);
-        // Signers matter where they are all that tells two candidates apart.
+        // Signers matter where they are the only difference between two candidates.
         const bool names_signer =
             !one_key && repeats(listed, candidates, candidates[n],
                                 [](const Manifest& of) { return of.origin.lineage; });
@@ -111,7 +111,8 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
         case Undecided::Why::not_signed:
             return (request.snapshot.empty() ? "has no backup that is signed"
                                              : "has " + request.snapshot + ", but not signed") +
-                   " by the key given with --signed-by; check the key, and who can write to the "
+                   " by the key given with --signed-by; check the key, and the rights to write to "
+                   "the "
                    "store";
         case Undecided::Why::several_clusters:
             return "has backups of several clusters: " + all + choose;
@@ -127,7 +128,7 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
             const Manifest& trusted = listed.snapshots[undecided.candidates.front()];
             return "has a later state of this cluster that is signed by another key; if that key "
                    "is yours, add --signed-by " +
-                   key + "; otherwise somebody else writes to the store: add --timeline " +
+                   key + "; otherwise a stranger writes to the store: add --timeline " +
                    timeline_text(trusted.origin.etcd_cluster) + " to ignore it";
         }
     }

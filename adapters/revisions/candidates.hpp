@@ -1,5 +1,5 @@
-// The line that tells a person why no backup was chosen, with the clusters that there are to choose
-// from: name, keys and last change of each.
+// The line that says why no backup was chosen, with the clusters that there are to choose from:
+// name, keys and last change of each.
 #pragma once
 
 #include <cstddef>

@@ -131,7 +131,7 @@ Manifest manifest_in(const Json& json) {
     return manifest;
 }
 
-// Nobody has computed with these numbers yet, so they must not be near an overflow.
+// The rules compute with these numbers, so they must not be near an overflow.
 bool is_plausible(const Manifest& manifest) {
     constexpr std::int64_t number_max = std::int64_t{1} << 60;
     const auto fits = [](auto number) { return number >= 0 && number < number_max; };

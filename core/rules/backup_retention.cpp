@@ -52,7 +52,7 @@ void keep_for(RetentionVerdict& verdict, const char* reason) {
     verdict.reasons += (verdict.reasons.empty() ? "" : ", ") + std::string(reason);
 }
 
-// Only the signature proves it: anybody who can add objects can claim a lineage and a name.
+// Only the signature proves it: any writer to the store can claim a lineage and a name.
 bool is_one_cluster(const BackupOwner& a, const BackupOwner& b) {
     return a.lineage == b.lineage && a.signer == b.signer &&
            (a.name == b.name || (a.epoch == Epoch{} && b.epoch == Epoch{}));

@@ -47,7 +47,7 @@ std::vector<RetentionVerdict> judge_backups(std::span<const StoredBackup> store,
                                             const PruneRequest& request);
 
 // An object whose snapshot has no manifest: an upload or a deletion was interrupted, or the upload
-// is still running. These fields are all that its name tells.
+// is still running. These fields are all that its name holds.
 struct Leftover {
     std::string timeline_tag;  // timeline_tag() of the writer
     Revision revision;

@@ -89,7 +89,7 @@ struct RightBackup : testing::Test {
         });
     }
 
-    // What somebody without the cluster's key can write: a stranger's data under its name.
+    // What a forger without the cluster's key can write: a stranger's data under its name.
     void forge(nlohmann::json claimed, std::int64_t revision) const {
         const nlohmann::json stranger = [&] {
             Cluster other(one_replica());

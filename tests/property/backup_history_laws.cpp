@@ -43,49 +43,49 @@ class World {
 
     void act() {
         time_ = time_ + hours(below(30));
-        const std::size_t who = below(clusters_.size());
-        if (clusters_[who].is_lost) return begin_again(who);
+        const std::size_t index = below(clusters_.size());
+        if (clusters_[index].is_lost) return begin_again(index);
         switch (below(16)) {
             case 0:
                 return found("db/" + std::to_string(clusters_.size()));
             case 1:
-                return restore_in_place(who);
+                return restore_in_place(index);
             case 2:
-                return fork(who, "db/" + std::to_string(clusters_.size()), false);
+                return fork(index, "db/" + std::to_string(clusters_.size()), false);
             case 3:
-                clusters_[who].is_lost = true;
+                clusters_[index].is_lost = true;
                 return;
             case 4:
-                clusters_[who].clock_error = hours(below(20'000) - std::int64_t{10'000});
+                clusters_[index].clock_error = hours(below(20'000) - std::int64_t{10'000});
                 return;
             case 5:
-                return prune(std::nullopt, clusters_[who]);
+                return prune(std::nullopt, clusters_[index]);
             case 6:
-                return below(2) == 0 ? forge(who) : tear_upload(who);
+                return below(2) == 0 ? forge(index) : tear_upload(index);
             case 7:
-                return below(2) == 0 ? roll_back(who) : copy_directory(who);
+                return below(2) == 0 ? roll_back(index) : copy_directory(index);
             case 8:
             case 9:
             case 10:
-                return snapshot(who);
+                return snapshot(index);
             default:
-                return write(who);
+                return write(index);
         }
     }
 
     // Each way to ask for a cluster gives its newest state, or stops.
     void check_restores() {
-        for (std::size_t who = 0; who < clusters_.size(); ++who) {
-            const Cluster& wanted = clusters_[who];
+        for (std::size_t index = 0; index < clusters_.size(); ++index) {
+            const Cluster& wanted = clusters_[index];
             if (!wanted.backed_up) continue;
-            RC_ASSERT(has_way_to(who));
+            RC_ASSERT(has_way_to(index));
             const auto own = newest({.asker = wanted.owner, .signers = {wanted.owner.signer}});
             if (own) RC_ASSERT(wanted.backed_up == content_of(*own));
             (own ? restored : stopped) = true;
             const auto unsure = newest({.asker = wanted.owner});
             if (unsure) RC_ASSERT(wanted.backed_up == content_of(*unsure));
             const auto by_id = newest({.cluster = wanted.owner.lineage.value});
-            if (by_id) RC_ASSERT(is_newest_of(who, *by_id));
+            if (by_id) RC_ASSERT(is_newest_of(index, *by_id));
         }
         // A new machine knows nothing. It gets a state only if no other cluster could be meant.
         const auto any = newest({});
@@ -120,17 +120,20 @@ class World {
         return past != nullptr ? std::optional(past->front()) : std::nullopt;
     }
 
-    // A store cannot tell a directory that was copied from one that was moved, as long as the
-    // original has saved nothing beyond the copy's first snapshot. So a twin's newest state counts.
-    bool is_newest_of(std::size_t who, const Stretch& state) const {
+    // A store cannot distinguish a directory that was copied from one that was moved, as long as
+    // the original has saved nothing beyond the copy's first snapshot. So a twin's newest state
+    // counts.
+    bool is_newest_of(std::size_t index, const Stretch& state) const {
         const auto writer = truth_.at(store_[state.backup].snapshot).writer;
-        if (!writer || (*writer != who && !clusters_[who].twins.contains(*writer))) return false;
+        if (!writer || (*writer != index && !clusters_[index].twins.contains(*writer)))
+            return false;
         return content_of(state) == clusters_[*writer].backed_up;
     }
-    bool has_way_to(std::size_t who) const {
+    bool has_way_to(std::size_t index) const {
         return std::any_of(store_.begin(), store_.end(), [&](const StoredBackup& one) {
             const Truth& truth = truth_.at(one.snapshot);
-            return truth.writer == who && truth.content.at(one.reach()) == clusters_[who].backed_up;
+            return truth.writer == index &&
+                   truth.content.at(one.reach()) == clusters_[index].backed_up;
         });
     }
 
@@ -143,8 +146,8 @@ class World {
     }
 
     // Revisions of two histories meet only by chance, which these steps make small.
-    void write(std::size_t who) {
-        Cluster& cluster = clusters_[who];
+    void write(std::size_t index) {
+        Cluster& cluster = clusters_[index];
         cluster.revision.value +=
             1 + static_cast<std::int64_t>(random_() % (std::uint64_t{1} << 40));
         cluster.content = random_();
@@ -162,8 +165,8 @@ class World {
         truth_[backup.snapshot] = {writer, {{backup.first, content}}};
         store_.push_back(std::move(backup));
     }
-    void snapshot(std::size_t who) {
-        Cluster& cluster = clusters_[who];
+    void snapshot(std::size_t index) {
+        Cluster& cluster = clusters_[index];
         add({.owner = cluster.owner,
              .ancestry = cluster.ancestry,
              .first = cluster.revision,
@@ -172,13 +175,13 @@ class World {
              .behind = later_state_of(store_, cluster.owner, cluster.revision),
              .proven = below(4) > 0,
              .drilled = below(8) == 0},
-            who, cluster.content);
+            index, cluster.content);
         cluster.backed_up = cluster.content;
         if (below(2) == 0) cluster.follows = store_.back().snapshot;
         if (below(2) == 0) prune(store_.size() - 1, cluster);
     }
-    void forge(std::size_t who) {
-        const Cluster& victim = clusters_[who];
+    void forge(std::size_t index) {
+        const Cluster& victim = clusters_[index];
         if (!victim.backed_up) return;
         BackupOwner owner = victim.owner;
         owner.signer = below(2) == 0 ? "" : "key-of-forger";
@@ -189,10 +192,10 @@ class World {
              .proven = true},
             std::nullopt, random_());
     }
-    void tear_upload(std::size_t who) {
-        const Cluster& cluster = clusters_[who];
+    void tear_upload(std::size_t index) {
+        const Cluster& cluster = clusters_[index];
         leftovers_.push_back(
-            {who, {timeline_tag(cluster.owner.timeline), cluster.revision, clock_of(cluster)}});
+            {index, {timeline_tag(cluster.owner.timeline), cluster.revision, clock_of(cluster)}});
     }
 
     void prune(std::optional<std::size_t> after, const Cluster& pruner) {
@@ -200,25 +203,25 @@ class World {
             {.last = below(3), .daily = below(3), .within = hours(below(50))},
             clock_of(pruner),
             after};
-        const auto who = static_cast<std::size_t>(&pruner - clusters_.data());
+        const auto index = static_cast<std::size_t>(&pruner - clusters_.data());
         std::erase_if(leftovers_, [&](const auto& one) {
             if (!may_delete(one.second, store_, request)) return false;
-            RC_ASSERT(!after || one.first == who || pruner.twins.contains(one.first));
+            RC_ASSERT(!after || one.first == index || pruner.twins.contains(one.first));
             return deleted_leftover = true;
         });
         const auto verdicts = judge_backups(store_, request);
         for (std::size_t i = store_.size(); i-- > 0;) {
             if (!verdicts[i].may_go()) continue;
-            RC_ASSERT(!after || truth_.at(store_[i].snapshot).writer == who);
+            RC_ASSERT(!after || truth_.at(store_[i].snapshot).writer == index);
             store_.erase(store_.begin() + static_cast<std::ptrdiff_t>(i));
             pruned = true;
             pruned_with_wrong_clock |= pruner.clock_error != Span{};
         }
     }
 
-    // Any saved state of this cluster, as a person who names it gets it.
-    std::optional<Stretch> any_state_of(std::size_t who) {
-        const BackupOwner& owner = clusters_[who].owner;
+    // Any saved state of this cluster, as a restore that names the cluster gets it.
+    std::optional<Stretch> any_state_of(std::size_t index) {
+        const BackupOwner& owner = clusters_[index].owner;
         const auto chosen = choose_past(store_, {.asker = owner, .signers = {owner.signer}});
         const auto* past = std::get_if<Past>(&chosen);
         if (past == nullptr) return std::nullopt;
@@ -232,10 +235,10 @@ class World {
         cluster.revision.value = std::max(cluster.revision, state.until).value + 1 + below(1 << 30);
         cluster.follows.clear();
     }
-    void restore_in_place(std::size_t who) {
-        const auto state = any_state_of(who);
+    void restore_in_place(std::size_t index) {
+        const auto state = any_state_of(index);
         if (!state) return;
-        Cluster& cluster = clusters_[who];
+        Cluster& cluster = clusters_[index];
         ++cluster.owner.epoch.value;
         cluster.owner.timeline = ClusterId{random_()};
         take_over(cluster, *state);
@@ -263,20 +266,20 @@ class World {
     }
 
     // The whole machine returns to an image of an earlier day.
-    void roll_back(std::size_t who) {
-        Cluster& cluster = clusters_[who];
+    void roll_back(std::size_t index) {
+        Cluster& cluster = clusters_[index];
         cluster.revision.value =
             1 + static_cast<std::int64_t>(random_() %
                                           static_cast<std::uint64_t>(cluster.revision.value));
         cluster.follows.clear();
-        write(who);
+        write(index);
     }
-    void copy_directory(std::size_t who) {
-        Cluster copy = clusters_[who];
+    void copy_directory(std::size_t index) {
+        Cluster copy = clusters_[index];
         copy.owner.name = "copy/" + std::to_string(clusters_.size());
         copy.follows.clear();
         copy.backed_up.reset();
-        copy.twins.insert(who);
+        copy.twins.insert(index);
         for (const std::size_t twin : copy.twins)
             clusters_[twin].twins.insert(clusters_.size());
         clusters_.push_back(std::move(copy));

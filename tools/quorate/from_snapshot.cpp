@@ -286,7 +286,7 @@ Result<revisions::Point> find_in_store(store::ObjectStore& store, const revision
                            " instead, add --timeline " +
                            timeline_text(point->snapshot.origin.etcd_cluster),
                        source.place);
-    // Anybody who can write to the store can add a plain snapshot.
+    // Any writer to the store can add a plain snapshot.
     if (point && !point->snapshot.encrypted && !source.private_key.empty())
         return refused(
             "the backup that would be used, " + point->snapshot.name +

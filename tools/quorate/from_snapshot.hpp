@@ -19,7 +19,7 @@ struct MomentArguments {
     std::optional<std::int64_t> revision;
     std::optional<std::string> deleted_key;
 };
-// The options that say whose backup is meant and whom it must come from: --cluster, --timeline,
+// The options that say whose backup is meant and which key it needs: --cluster, --timeline,
 // --signed-by and --identity. `needs`: an option without which they mean nothing; empty: none.
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs = {});
 // Those, and the options for a moment.

@@ -29,7 +29,7 @@ std::int64_t first_revision(const RestorePreview& preview) {
 
 std::string signature_in_words(const BackupOwner& owner, const Source& source) {
     if (owner.signer.empty())
-        return "It is NOT SIGNED, so anybody who can write to the store may have made it";
+        return "It is NOT SIGNED, so any writer to the store may have made it";
     if (owner.signer == source.asker.signer) return "It is signed by this cluster's key";
     if (!source.signers.empty()) return "It is signed by the key that you gave";
     return "It is signed by " + owner.signer + "; to check that key against yours, add --signed-by";

@@ -561,7 +561,7 @@ TEST_F(Tail, StopsAtTheSizeThatItsManifestStates) {
     EXPECT_NE(got.error().what.find("unpacks to more"), std::string::npos) << got.error().what;
 }
 
-TEST_F(Tail, SaysThatItLacksUsersWhoChangedAfterItsSnapshot) {
+TEST_F(Tail, SaysThatItLacksUsersThatChangedAfterItsSnapshot) {
     const Manifest first = snapshot();
     write(10);
     follow(first, 100);
