@@ -52,6 +52,10 @@ test('backup_history_laws', executable('backup_history_laws', 'main.cpp', 'backu
   include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
   env: {'QUORATE_LAW_CASES': '100000'}, suite: 'property', timeout: 300)
 
+test('salvage_laws', executable('salvage_laws', 'main.cpp', 'core_salvage_laws.cpp',
+  include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
+  suite: ['property', 'watched'], timeout: 300)
+
 # Laws of the simulator: of its kernel, and of whole lives. Whole lives are expensive, so their laws take few cases,
 # and under a sanitizer each takes ten times as long.
 sim_laws = executable('sim_laws', 'main.cpp', 'sim_fork_laws.cpp', 'sim_laws.cpp',

@@ -30,6 +30,9 @@ test('wire_messages', executable('wire_messages_test',
   dependencies: [gtest_main, boost, protobuf]),
   env: {'QUORATE_GOLDEN': meson.project_source_root() / 'tests/golden'}, suite: ['unit', 'watched'])
 
+test('salvage_ranking', executable('salvage_ranking_test', 'core_salvage_ranking_test.cpp',
+  include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'watched'])
+
 test('replay', executable('replay_test', 'replay_test.cpp',
   include_directories: root, link_with: replay_lib, dependencies: gtest_main), suite: ['unit', 'watched'])
 
