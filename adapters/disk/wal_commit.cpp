@@ -18,22 +18,16 @@ namespace {
 // Fields of protobuf messages.
 constexpr char varint_type = 0;
 constexpr char delimited_type = 2;
-constexpr std::uint64_t hard_state = 3;  // type of the record
+
+// Types of records.
+constexpr std::uint64_t entry_record = 2;
+constexpr std::uint64_t hard_state_record = 3;
 
 std::string varint(std::uint64_t value) {
     std::string bytes;
     for (; value >= 0x80; value >>= 7)
         bytes += static_cast<char>(value | 0x80);
     return bytes + static_cast<char>(value);
-}
-
-std::string field(char number, std::uint64_t value) {
-    return static_cast<char>(number << 3 | varint_type) + varint(value);
-}
-
-std::string field(char number, std::string_view bytes) {
-    return static_cast<char>(number << 3 | delimited_type) + varint(bytes.size()) +
-           std::string(bytes);
 }
 
 // The length and the padding to a multiple of eight bytes, then the record (encoder.go
@@ -48,26 +42,51 @@ std::string framed(const std::string& record) {
     return bytes + record + std::string(padding, '\0');
 }
 
-std::string record_of_commit(const WalFacts& facts) {
-    const std::string state =
-        field(1, facts.term.value) + field(2, facts.vote.value) + field(3, facts.last.index.value);
-    return framed(field(1, hard_state) + field(2, crc32c(facts.end.crc, state)) + field(3, state));
+// `crc`: of all records before; it then includes this one.
+std::string next_record(std::uint64_t type, const std::string& data, std::uint32_t& crc) {
+    crc = crc32c(crc, data);
+    return framed(proto_field(1, type) + proto_field(2, crc) + proto_field(3, data));
 }
 
 }  // namespace
 
-Result<void> commit_whole_log(const fs::path& directory) {
-    auto facts = read_wal(directory);
+std::string proto_field(char number, std::uint64_t value) {
+    return static_cast<char>(number << 3 | varint_type) + varint(value);
+}
+
+std::string proto_field(char number, std::string_view bytes) {
+    return static_cast<char>(number << 3 | delimited_type) + varint(bytes.size()) +
+           std::string(bytes);
+}
+
+Result<LogIndex> commit_requests(const fs::path& directory,
+                                 const std::vector<std::string>& requests) {
+    const auto facts = read_wal(directory);
     if (!facts) return tl::unexpected(facts.error());
-    if (facts->last.index <= facts->commit) return {};
+    LogIndex last = facts->last.index;
+    if (requests.empty() && last <= facts->commit) return last;
     const fs::path segment = directory / facts->end.segment;
     std::error_code error;
     fs::resize_file(segment, facts->end.offset, error);
     if (error) return failed("truncate", error.value(), segment);
     std::ofstream file(segment, std::ios::binary | std::ios::app);
-    file << record_of_commit(*facts);
+    std::uint32_t crc = facts->end.crc;
+    for (const std::string& request : requests)
+        file << next_record(entry_record,
+                            proto_field(2, facts->last.term.value) + proto_field(3, ++last.value) +
+                                proto_field(4, request),
+                            crc);
+    file << next_record(hard_state_record,
+                        proto_field(1, facts->term.value) + proto_field(2, facts->vote.value) +
+                            proto_field(3, last.value),
+                        crc);
     if (!file.flush()) return failed("write", errno, segment);
-    return {};
+    return last;
+}
+
+Result<void> commit_whole_log(const fs::path& directory) {
+    const auto last = commit_requests(directory, {});
+    return last ? Result<void>() : tl::unexpected(last.error());
 }
 
 }  // namespace quorate::disk

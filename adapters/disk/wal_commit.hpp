@@ -1,10 +1,15 @@
-// Makes etcd keep every entry of its log when it starts as a forced new cluster
+// Appends to a copy of a write-ahead log, so that etcd applies all its entries at the next start
 // (docs/etcd-facts.md#forced-new-cluster).
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "adapters/base/result.hpp"
+#include "core/base/ids.hpp"
 
 namespace quorate::disk {
 
@@ -12,5 +17,14 @@ namespace quorate::disk {
 // Changes nothing when all entries are committed. For a copy of a WAL that no etcd uses: the change
 // is not synced, and a crash can leave half a record.
 Result<void> commit_whole_log(const std::filesystem::path& directory);
+
+// The same after it has appended an entry for each of these requests, in the term of the last one.
+// Returns the index of the log's last entry.
+Result<LogIndex> commit_requests(const std::filesystem::path& directory,
+                                 const std::vector<std::string>& requests);
+
+// One field of a protobuf message, such as a request. `number`: 1 to 15.
+std::string proto_field(char number, std::uint64_t value);
+std::string proto_field(char number, std::string_view bytes);
 
 }  // namespace quorate::disk

@@ -9,3 +9,6 @@ test('disk_rules', executable('disk_rules', 'files.cpp', 'rules_test.cpp', '../e
   include_directories: root, override_options: together,
   link_with: [adapters_disk, test_etcd, adapters_process, sim_lib],
   dependencies: [gtest_main_optimized, gtest, gmock, openssl, threads]), suite: 'contract', timeout: 300)
+test('wal_salvage', executable('wal_salvage', 'files.cpp', 'wal_salvage_test.cpp',
+  include_directories: root, override_options: together,
+  link_with: adapters_disk, dependencies: [gtest_main, gmock]), suite: 'contract')
