@@ -1,6 +1,7 @@
 #include "core/findings.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -47,6 +48,31 @@ Finding work(std::optional<Ordinal> replica, Instant since, std::string what, st
             {"quorate", "explain"}};
 }
 
+// The step that makes etcd's data usable as it is; empty: none does.
+std::string step_to_mend(const Facts& facts) {
+    if (!facts.disk || facts.disk->shape != DiskShape::whole) return {};
+    if (!facts.disk->identity) return "put the file named identity back beside etcd's directory";
+    if (facts.disk->identity->ordinal != facts.settings.self)
+        return "mount each volume at its own replica";
+    return {};
+}
+
+constexpr std::string_view or_a_snapshot = "restore a snapshot (quorate up --from)";
+constexpr std::string_view or_a_salvage = "see what can be salvaged; run";
+
+bool has_no_survivor(const Finding& one) {
+    return !one.replica && (one.step.ends_with(or_a_snapshot) || one.step.ends_with(or_a_salvage));
+}
+
+// A volume that cannot be used may still hold more than the newest snapshot.
+void offer_salvage(Finding& found, const Facts& facts) {
+    if (!found.step.ends_with(or_a_snapshot)) return;
+    if (facts.disk && facts.disk->shape == DiskShape::empty) return;
+    found.step.resize(found.step.size() - or_a_snapshot.size());
+    found.step += or_a_salvage;
+    found.command = {"quorate", "recover", "plan"};
+}
+
 Finding of_parked(const State& state, const Parked& why) {
     Finding found{Topic::parked,      why.replica,   {},           why.reason,
                   waits_for_a_person, why.next_step, why.command()};
@@ -54,7 +80,11 @@ Finding of_parked(const State& state, const Parked& why) {
     if (why.replica) found.since = quiet_since(state.facts, *why.replica);
     if (why.by == ParkedBy::content) found.since = state.alarm.since;
     if (why.by == ParkedBy::space) found.since = state.space.since;
-    if (why.next_step == quorum_is_needed_step) found.topic = Topic::unusable;
+    offer_salvage(found, state.facts);
+    if (why.next_step == quorum_is_needed_step) {
+        found.topic = Topic::unusable;
+        if (std::string step = step_to_mend(state.facts); !step.empty()) found.step = step;
+    }
     if (why.by == ParkedBy::quorum) {
         found.topic = Topic::quorum;
         found.since = state.facts.none_serves_since.value_or(state.cluster.since);
@@ -356,13 +386,30 @@ std::optional<Finding> of_quorum(const std::vector<Diagnosis>& all,
                     discount(*volumes, other);
                 one = weighed(std::move(one), *volumes);
             }
-            if (gravest && std::pair(one.topic, diagnosis.volumes.has_value()) <=
-                               std::pair(gravest->topic, is_weighed))
+            // An agent with an empty volume does not know that others have data to salvage.
+            if (gravest &&
+                std::tuple(one.topic, diagnosis.volumes.has_value(),
+                           one.step.ends_with(or_a_salvage)) <=
+                    std::tuple(gravest->topic, is_weighed, gravest->step.ends_with(or_a_salvage)))
                 continue;
             gravest = std::move(one);
             is_weighed = diagnosis.volumes.has_value();
         }
     return gravest;
+}
+
+// A person starts with the last step, and a salvage or a restore may lose writes.
+Finding with_lossless_steps_first(Finding last, const std::vector<Finding>& findings) {
+    if (!has_no_survivor(last)) return last;
+    SmallMap<std::string, std::vector<Ordinal>> steps;
+    for (const Finding& one : findings)
+        if (one.topic == Topic::unusable && one.replica && one.step != quorum_is_needed_step)
+            steps[one.step].push_back(*one.replica);
+    std::string first;
+    for (const auto& [step, replicas] : steps)
+        first += step + " (" + named(replicas) + "); ";
+    if (!first.empty()) last.step = "first " + first + "otherwise " + last.step;
+    return last;
 }
 
 }  // namespace
@@ -448,7 +495,8 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
                                 "waits for the agent",
                                 "if the agent does not come back, look for the cause in its log"});
     if (!serving)
-        if (auto one = of_quorum(all, answering)) findings.push_back(std::move(*one));
+        if (auto one = of_quorum(all, answering))
+            findings.push_back(with_lossless_steps_first(std::move(*one), findings));
     return by_topic(std::move(findings));
 }
 

@@ -106,6 +106,7 @@ bool commands_heal(World& world) {
         // No fault is left, so to wait or to read a log is no help.
         if (last.topic < Topic::quorum) break;
         if (last.command.empty() || last.command[0] != "quorate") return false;
+        if (last.step.find("salvaged") != std::string::npos) return false;  // needs real files
         if (last.command[1] == "scale")
             world.scale(static_cast<std::uint32_t>(std::stoul(last.command[2])));
         else if (!world.approve_rebuild())

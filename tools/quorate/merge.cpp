@@ -167,13 +167,14 @@ Json problems_json(const std::vector<Finding>& findings) {
     return problems;
 }
 
-// A single agent offers a rebuild without knowing what the other volumes hold.
+// A single agent offers a rebuild, or a restore, without knowing what the other volumes hold.
 void reconsider_rebuild(Json& parked, const std::vector<Finding>& findings) {
-    if (parked.is_null() || !parked["replica"].is_null() ||
-        parked.value("command", Json()) != Json{"quorate", "recover", "plan"})
-        return;
+    if (parked.is_null() || !parked["replica"].is_null()) return;
+    const Json recover{"quorate", "recover", "plan"};
+    const bool offers = parked.value("command", Json()) == recover;
     for (const Finding& one : findings)
-        if (one.topic == Topic::outage || one.topic == Topic::quorum)
+        if ((one.topic == Topic::outage || one.topic == Topic::quorum) &&
+            (offers || Json(one.command) == recover))
             parked.update({{"reason", one.what},
                            {"next_step", host::next_step_of(one, {})},
                            {"command", one.command}});

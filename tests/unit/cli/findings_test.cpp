@@ -111,6 +111,31 @@ TEST_F(Problems, VolumesThatTheirOwnAgentsRefuseDoNotCount) {
     EXPECT_THAT(printed(), EndsWith("run: quorate recover plan --dir D\n"));
 }
 
+// As the lifecycles leave agents whose volumes are all damaged.
+struct ProblemsWithoutSurvivor : Problems {
+    ProblemsWithoutSurvivor() {
+        for (State& state : agents) {
+            without_quorum(state, {});
+            state.cluster.next_step = "bring it back, or restore a snapshot (quorate up --from)";
+            test::park(state.replica);
+            state.replica.next_step = quorum_is_needed_step;
+            state.facts.disk.emplace().shape = DiskShape::unreadable;
+        }
+    }
+};
+
+TEST_F(ProblemsWithoutSurvivor, LeadToThePlanAlsoWhenOneVolumeIsEmpty) {
+    agents[0].facts.disk->shape = DiskShape::empty;
+    EXPECT_THAT(printed(), EndsWith("can be salvaged; run: quorate recover plan --dir D\n"));
+    EXPECT_EQ(merged()["parked"]["command"], nlohmann::json({"quorate", "recover", "plan"}));
+}
+
+TEST_F(ProblemsWithoutSurvivor, BeginWithTheStepThatLosesNothing) {
+    agents[1].facts.disk->shape = DiskShape::whole;
+    EXPECT_THAT(printed(), HasSubstr("next step: first put the file named identity back beside "
+                                     "etcd's directory (replica 1); otherwise bring it back"));
+}
+
 TEST_F(Problems, VotersThatAreAwayAreToBeBroughtBack) {
     agents.resize(1);
     without_quorum(agents[0], {0});
