@@ -111,4 +111,23 @@ test('e2e-backup-run', backup_run_tests, suite: 'e2e', args: '--gtest_filter=-Lo
 test('e2e-backup-run-long', backup_run_tests, suite: ['e2e', 'long'], args: '--gtest_filter=*RunningBackup.*',
   env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
+# Every copy is damaged. A short run takes one case on the oldest release.
+salvage_tests = executable('salvage', 'salvage_test.cpp', '../contract/disk/files.cpp',
+  include_directories: root, override_options: together,
+  cpp_args: '-DQUORATE_E2E_SUPPORT="' + meson.current_source_dir() + '/support"',
+  link_with: [e2e_support, adapters_host], dependencies: [gtest_main, gmock, json, threads])
+foreach release : ['3.4', '3.5', '3.6', '3.7']
+  test('e2e-salvage-all-' + release, salvage_tests,
+    suite: ['e2e', 'long'],
+    env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 2400)
+endforeach
+test('e2e-salvage', salvage_tests,
+  suite: 'e2e',
+  args: '--gtest_filter=-Long*',
+  env: {'QUORATE_E2E_ETCD': '3.4', 'QUORATE_BINARY': quorate.full_path()},
+  depends: quorate,
+  timeout: 900)
+
 subdir('hostile')

@@ -18,6 +18,8 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
                                    const std::string& dir) {
     Interrupted restore{"the restore of " + plan.name, "",
                         "quorate restore apply --token " + plan.token + dir, ""};
+    if (plan.source.place == salvaged_snapshot(layout))
+        restore.go_on = "quorate recover apply --token " + plan.token + dir;
     if (is_half_begun(layout)) {
         restore.reached = "while replacing the data of replica 0";
         return restore;

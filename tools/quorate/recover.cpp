@@ -1,11 +1,15 @@
 // quorate recover: rebuilds a cluster that lost its quorum. `plan` shows the best survivor and what
-// may be lost; `apply` needs the token of exactly that plan.
+// may be lost; `apply` needs the token of exactly that plan. Without a survivor both salvage what
+// is left (salvage.hpp).
+#include <algorithm>
 #include <iostream>
 
 #include "tools/quorate/agents.hpp"
 #include "tools/quorate/json_text.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/render.hpp"
+#include "tools/quorate/salvage.hpp"
+#include "tools/quorate/salvage_plan.hpp"
 #include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
@@ -15,9 +19,15 @@ using Json = nlohmann::json;
 
 constexpr Span approve_deadline = seconds(10);
 
-struct RecoverArguments : TargetArguments {
-    std::string token;
+struct RecoverArguments : SalvageArguments {
+    bool salvage = false;
 };
+
+// The words with which agents of all releases refuse a plan.
+bool finds_no_survivor(const Reply& reply) {
+    return !reply.said && reply.said.error().what.find("no replica has reported a usable volume") !=
+                              std::string::npos;
+}
 
 // A refusal says more than a missing answer.
 Exit no_agent_did(const Target& target, const std::vector<Reply>& replies) {
@@ -57,6 +67,8 @@ Json unusable_volumes(const Json& plan, const Json& status) {
 Exit plan(const RecoverArguments& arguments) {
     auto target = Target::find(arguments, Target::Needs::agents);
     if (!target) return target.error();
+    if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
+        return print_salvage_plan(*target, arguments);
     const auto replies =
         target->ask({"quorate", "recover", "plan", "--output", "json"},
                     [](const local::Layout& layout, Ordinal replica) {
@@ -76,11 +88,22 @@ Exit plan(const RecoverArguments& arguments) {
                                                    target->command("status"));
         plan["set_aside"] = former;
         plan["unusable"] = status ? unusable_volumes(plan, *status) : Json::array();
-        if (!printed(arguments, plan))
-            std::cout << render_recovery(plan, target->command("recover apply")) << std::flush;
+        if (printed(arguments, plan)) return Exit::ok;
+        if (plan["may_lose"] == true && !plan["unusable"].empty())
+            std::cout << "A volume that is left out may hold later writes than any survivor. To "
+                         "compare them:\n  "
+                      << target->command("recover plan", " --salvage") << "\n\n";
+        std::cout << render_recovery(plan, target->command("recover apply")) << std::flush;
         return Exit::ok;
     }
     if (any_answered(replies)) return fail(Exit::failed, "the agent's plan cannot be read");
+    if (std::ranges::any_of(replies, finds_no_survivor)) {
+        if (!target->home() || !is_pod(*target->home()))
+            return print_salvage_plan(*target, arguments);
+        return fail(Exit::refused,
+                    "no replica has reported a usable volume; to see what can be salvaged from "
+                    "all pods, run kubectl quorate recover plan");
+    }
     std::cout << render_set_aside(former) << std::flush;
     return no_agent_did(*target, replies);
 }
@@ -88,6 +111,7 @@ Exit plan(const RecoverArguments& arguments) {
 // Sends the approval to all agents: any of them may be the one that rebuilds, and it happens only
 // once.
 Exit apply(const RecoverArguments& arguments) {
+    if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
     const auto target = Target::find(arguments, Target::Needs::agents);
     if (!target) return target.error();
     const auto replies =
@@ -110,14 +134,23 @@ void add_recover(const Verb& program, Reach reach) {
     auto arguments = std::make_shared<RecoverArguments>();
     const Verb verb = program.add_verb("recover", "rebuilds a cluster that lost its quorum");
     const Verb planned =
-        verb.add_verb("plan", "shows what a rebuild would do and what may be lost");
+        verb.add_verb("plan", "shows what a rebuild or a salvage would do and what may be lost");
     arguments->add_cluster(planned, reach);
     arguments->add_format(planned);
+    planned.add_flag("--salvage", arguments->salvage,
+                     "rank damaged volumes and the backup although a replica has a usable volume");
+    planned.add_option("--use", arguments->use,
+                       "salvage this source of the plan's list; default: the best");
+    add_backup_options(planned, *arguments);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     arguments->add_cluster(applied, reach);
     applied.add_option("--token", arguments->token, "token printed by plan").required();
+    add_backup_options(applied, *arguments);
+    applied.add_option("--wait", arguments->wait, "timeout for the restart after a salvage")
+        .show_default();
     applied.runs([arguments] { return apply(*arguments); });
+    if (reach == Reach::locally) add_recover_read(verb);
 }
 
 }  // namespace quorate::cli

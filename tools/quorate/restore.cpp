@@ -158,7 +158,9 @@ Exit apply(const RestoreArguments& arguments) {
     if (auto begun = write_restore_plan(layout, *plan); !begun)
         return fail(Exit::failed, advised(begun.error(), place->volume));
     RestoredVolume volume(std::move(*place));
-    std::cout << "preparing the data; the cluster is still running" << std::endl;
+    const bool is_salvage = plan->source.place == salvaged_snapshot(layout);
+    std::cout << "preparing the data" << (is_salvage ? "" : "; the cluster is still running")
+              << std::endl;
     if (auto made = volume.prepare(plan->source, plan->served); !made)
         return unusable(made.error());
     const bool runs = running_up(layout).has_value();
@@ -220,6 +222,16 @@ Exit receive(const ReceiveArguments& arguments) {
 }
 
 }  // namespace
+
+Exit apply_restore_plan(const local::Layout& layout, const std::string& token,
+                        const Consent& give_up, const std::string& timeout) {
+    RestoreArguments arguments;
+    arguments.dir = layout.root();
+    arguments.token = token;
+    arguments.source.give_up = give_up;
+    arguments.timeout = timeout;
+    return apply(arguments);
+}
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();

@@ -5,6 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "tools/quorate/json_text.hpp"
 
 namespace quorate::cli {
@@ -45,6 +46,7 @@ Result<RestorePlan> read_restore_plan(const local::Layout& layout) {
                          json.at("replicas").get<std::uint32_t>(),
                          Epoch{json.value("epoch", std::uint64_t{0})}};
         plan.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
+        plan.source.ancestry = revisions::parse_ancestry(json.value("ancestry", ""));
         return plan;
     } catch (const nlohmann::json::exception& error) {
         return refused(std::string("is damaged: ") + error.what() + "; run quorate restore plan",
@@ -59,6 +61,7 @@ Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& 
                                  {"sha256", plan.source.sha256},
                                  {"revision", plan.source.moment.revision.value},
                                  {"give_up", words_of(plan.source.give_up)},
+                                 {"ancestry", revisions::to_json(plan.source.ancestry)},
                                  {"name", plan.name},
                                  {"served", plan.served.value},
                                  {"token", plan.token},
@@ -70,6 +73,11 @@ Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& 
 void forget_restore_plan(const local::Layout& layout) {
     std::error_code ignored;  // its token is void by now
     std::filesystem::remove(file_in(layout), ignored);
+    std::filesystem::remove(salvaged_snapshot(layout), ignored);
+}
+
+std::filesystem::path salvaged_snapshot(const local::Layout& layout) {
+    return layout.cluster() / "salvaged.db";
 }
 
 }  // namespace quorate::cli

@@ -26,6 +26,13 @@ std::string token_of(const RestorePlan& plan, const std::string& lineage, std::u
 // Refused: there is none.
 Result<RestorePlan> read_restore_plan(const local::Layout& layout);
 Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& plan);
-void forget_restore_plan(const local::Layout& layout);
+void forget_restore_plan(const local::Layout& layout);  // and the salvaged snapshot
+
+// The snapshot that `quorate recover apply` has made, until it is restored.
+std::filesystem::path salvaged_snapshot(const local::Layout& layout);
+
+// `quorate restore apply`. `timeout`: a duration, for each step. Prints progress and errors.
+Exit apply_restore_plan(const local::Layout& layout, const std::string& token,
+                        const Consent& give_up, const std::string& timeout);
 
 }  // namespace quorate::cli

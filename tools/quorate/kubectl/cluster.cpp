@@ -256,10 +256,14 @@ Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) cons
     return words;
 }
 
-Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out) const {
+Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
+                                  std::optional<Span> deadline) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
         return unavailable(trouble, pod.name);
-    return said(run(exec_words(pod, command, false), {}, out), pod.name);
+    Words words = exec_words(pod, command, false);
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    return said(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
+                pod.name);
 }
 
 Failure Cluster::become(const Pod& pod, const Words& command) const {

@@ -72,8 +72,9 @@ class Cluster {
     Result<Json> get(Words words) const;
     Result<std::string> kubectl(Words words, const std::string& input = {}) const;
     // Runs a program of the image in the agent's container. Its stdout goes to `out`, if that is
-    // given.
-    Result<std::string> exec(const Pod& pod, const Words& command, int out = -1) const;
+    // given. `deadline`: instead of the timeout of each call.
+    Result<std::string> exec(const Pod& pod, const Words& command, int out = -1,
+                             std::optional<Span> deadline = {}) const;
     // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
     // when that is not possible.
     Failure become(const Pod& pod, const Words& command) const;

@@ -1,5 +1,6 @@
 // kubectl quorate restore: a cluster goes back to a snapshot, also when it has lost all its claims.
 // The snapshot is read here and sent to the volume of replica 0 (ordered_restore.hpp).
+#include "tools/quorate/kubectl/restore.hpp"
 
 #include <algorithm>
 #include <fstream>
@@ -37,26 +38,13 @@ struct RestoreArguments : CommonArguments {
     PartialRestoreArguments partial;
     std::string token;
     std::string wait = "15m";
+    Revision served;  // the newest that clients may have seen, if no member can be asked
 };
 
 struct Prepared {
     RestorePreview preview;
     Epoch epoch;  // of the cluster today
 };
-
-Result<ClusterRecord> record_there(const Cluster& cluster) {
-    const kube::Names names{cluster.name(), cluster.space()};
-    const auto object = cluster.get({"configmap", kube::record_of(names).name});
-    if (!object) return tl::unexpected(object.error());
-    const auto record = kube::record_in(*object, names);
-    if (!record) return tl::unexpected(record.error());
-    if (!*record)
-        return refused(
-            "has no cluster record; to create a cluster from a snapshot, set quorate.beginFrom in "
-            "the chart",
-            cluster.name());
-    return **record;
-}
 
 // The same in `plan` and `apply`, so that both have the same token.
 tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cluster& cluster,
@@ -77,6 +65,7 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     auto preview = preview_restore(source, member, scratch.path());
     if (!preview) return tl::unexpected(preview.error());
     preview->plan.token = token_of(preview->plan, record->lineage.value, record->epoch.value);
+    preview->plan.served = std::max(preview->plan.served, arguments.served);
     return Prepared{std::move(*preview), record->epoch};
 }
 
@@ -226,6 +215,40 @@ void add_source(const Verb& verb, RestoreArguments& arguments) {
 }
 
 }  // namespace
+
+Result<ClusterRecord> record_there(const Cluster& cluster) {
+    const kube::Names names{cluster.name(), cluster.space()};
+    const auto object = cluster.get({"configmap", kube::record_of(names).name});
+    if (!object) return tl::unexpected(object.error());
+    const auto record = kube::record_in(*object, names);
+    if (!record) return tl::unexpected(record.error());
+    if (!*record)
+        return refused(
+            "has no cluster record; to create a cluster from a snapshot, set quorate.beginFrom in "
+            "the chart",
+            cluster.name());
+    return **record;
+}
+
+Exit restore_file(const CommonArguments& target, const Source& file, Revision served,
+                  const std::string& wait) {
+    RestoreArguments arguments;
+    static_cast<CommonArguments&>(arguments) = target;
+    arguments.source = file;
+    arguments.wait = wait;
+    arguments.served = served;
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    {
+        const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));
+        if (auto made = make_directory(scratch.path()); !made)
+            return fail(Exit::failed, made.error());
+        const auto prepared = prepare(arguments, *cluster, nullptr, scratch);
+        if (!prepared) return prepared.error();
+        arguments.token = prepared->preview.plan.token;
+    }
+    return apply(arguments);
+}
 
 void add_restore(const Verb& program) {
     auto arguments = std::make_shared<RestoreArguments>();

@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""Stands in for kubectl: shows the replicas of a cluster on one machine as the pods of StatefulSet db.
+
+It reads no further than a restore's upload, which it keeps in DIRECTORY/received and then refuses.
+
+usage: kubectl_on_one_machine.py QUORATE ETCD DIRECTORY KUBECTL-ARGUMENTS...
+"""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+quorate, etcd, directory, verb, *words = sys.argv[1:]
+home = Path(directory)
+statefulset = {
+    "metadata": {"name": "db", "namespace": "default", "resourceVersion": "1"},
+    "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "db"}}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
+}
+
+
+def get(kind):
+    if kind == "statefulset":
+        return statefulset
+    if kind == "statefulsets":
+        return {"items": [statefulset]}
+    if kind == "configmap":
+        return {"data": {"record.json": (home / "cluster/record.json").read_text()}}
+    if kind == "pods":
+        names = [f"db-{i}" for i in range(3) if not (home / f"no-pod-{i}").exists()]
+        return {"items": [{"metadata": {"name": name}, "status": {"phase": "Running"}} for name in names]}
+    return {"items": []}
+
+
+def execute(replica, command):
+    if command[:2] == ["restore", "receive"]:
+        (home / "received").write_bytes(sys.stdin.buffer.read())
+        sys.exit("received")
+    if command[:2] == ["recover", "read"]:
+        os.execv(quorate, [quorate, *command, "--volume", str(home / f"replica-{replica}"), "--etcd", etcd])
+    if command[0] == "status":
+        answers = json.loads(subprocess.check_output([quorate, *command, "--dir", directory]))
+        print(json.dumps([one for one in answers if one["self"]["ordinal"] == replica]))
+        return
+    sys.exit("quorate: no replica has reported a usable volume\ncommand terminated with exit code 5")
+
+
+if verb == "get":
+    print(json.dumps(get(words[0])))
+elif verb == "exec":
+    execute(int(words[0].removeprefix("db-")), words[words.index("--") + 2:])
+else:
+    sys.exit(f"{verb} is not supported")

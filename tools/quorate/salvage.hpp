@@ -1,0 +1,34 @@
+// The part of `quorate recover` for a cluster without a usable volume. It reads what is left on the
+// volumes and in the backup, makes a snapshot of one source, and restores that like any other.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "tools/quorate/restored_volume.hpp"
+#include "tools/quorate/target.hpp"
+
+namespace quorate::cli {
+
+struct SalvageArguments : TargetArguments {
+    Source backup;    // its place is empty for the cluster's own store
+    std::string use;  // the name of a source; empty: the best, if nothing stands in the way
+    std::string token;
+    std::string wait = "15m";
+};
+
+// The options that `plan` and `apply` must have alike.
+void add_backup_options(const Verb& verb, SalvageArguments& arguments);
+
+// Changes nothing. Exit::refused: a member serves, nothing can be read, or no source is offered.
+Exit print_salvage_plan(Target& target, const SalvageArguments& arguments);
+
+// Reads all sources again, and restores the one that has the token. On one machine it continues an
+// apply that was interrupted, also while no agent runs.
+Exit apply_salvage(const SalvageArguments& arguments);
+
+// `quorate recover read`, which kubectl quorate runs in each pod.
+void add_recover_read(const Verb& recover);
+
+}  // namespace quorate::cli
