@@ -253,7 +253,7 @@ Finding Backup::problem_of(BackupHealth health) const {
         problem.step = "find out why the restore failed";
     } else if (health == BackupHealth::failing) {
         problem.what += " fails: " + progress_.trouble;
-        if (problem.step.empty()) problem.step = "remove this cause";
+        if (problem.step.empty()) problem.step = "correct what this error names";
         problem.step += "; for another store or new credentials, " + spec_.how_to_change;
     } else {
         problem.what +=
