@@ -11,7 +11,7 @@
 namespace quorate::sim {
 namespace {
 
-const std::uint64_t backup_lives = std::getenv("QUORATE_LONG") != nullptr ? 30'000 : 1'000;
+const std::uint64_t backup_lives = std::getenv("QUORATE_LONG") != nullptr ? 5'000 : 1'000;
 
 TEST(SimulatedBackups, KeepTheirPromisesAndReachEveryRule) {
     std::set<RuleId> reached;

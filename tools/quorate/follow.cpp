@@ -24,6 +24,7 @@
 #include "tools/quorate/continuous_backup.hpp"
 #include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/drill.hpp"
+#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/member.hpp"
 #include "tools/quorate/prune.hpp"
@@ -65,6 +66,7 @@ struct FollowArguments {
     std::string spool;
     std::string workplace;
     bool snapshots_only = false;
+    Consent give_up;
 };
 
 // Answers GET /metrics while the backup runs.
@@ -118,6 +120,17 @@ fs::path workplace_of(const FollowArguments& arguments, const local::Layout& lay
     return fs::temp_directory_path(error);
 }
 
+// An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
+Result<ServingMember> member_without_loss(const FollowArguments& arguments,
+                                          const fs::path& scratch) {
+    auto member = member_at(arguments.endpoint, arguments.keys, scratch);
+    if (!member || !member->port) return member;
+    const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
+    if (auto agreed = check_consent(losses, arguments.give_up, arguments.endpoint); !agreed)
+        return tl::unexpected(agreed.error());
+    return member;
+}
+
 Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
@@ -169,10 +182,14 @@ Exit follow(const FollowArguments& arguments) {
 
     const Scratch keys(scratch_path(workplace, "follow"));
     const auto find_member = [&] {
-        return arguments.endpoint.empty()
-                   ? serving_member(layout, cluster_status(layout))
-                   : member_at(arguments.endpoint, arguments.keys, keys.path());
+        return arguments.endpoint.empty() ? serving_member(layout, cluster_status(layout))
+                                          : member_without_loss(arguments, keys.path());
     };
+    if (!arguments.endpoint.empty())
+        if (const auto member = find_member(); !member && lacks_consent(member.error())) {
+            report.refuse(text_of(member.error()));
+            return fail(Exit::refused, member.error());
+        }
     const BackupRunSettings rules{.proof_period = *prove_every,
                                   .can_continue = !encrypts || arguments.snapshots_only,
                                   .drills = drills->has_value(),
@@ -228,6 +245,7 @@ void add_follow(const Verb& snapshot) {
                     "free space of twice the database size; not with --encrypt-to");
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: etcd from PATH")
         .needs("--drill");
+    add_give_up(verb, arguments->give_up).needs("--endpoint");
     verb.runs([arguments] { return follow(*arguments); });
 }
 

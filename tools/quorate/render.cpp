@@ -242,8 +242,9 @@ std::string render_backup(const Json& backup) {
     if (const std::int64_t size = number_field(backup, "/waiting_bytes"); size > 0)
         text += "; " + render_size(static_cast<std::uint64_t>(size)) + " of changes are queued";
     // A trouble that has lasted is among the problems.
+    const char* again = field(backup, "/failures") == 0 ? "" : "; trying again";
     if (const std::string trouble = text_field(backup, "/trouble"); !trouble.empty())
-        text += state == "failing" ? "; failing" : "; " + trouble + "; trying again";
+        text += state == "failing" ? "; failing" : "; " + trouble + again;
     if (state == "behind") text += "; behind";
     if (const std::string warning = text_field(backup, "/warning"); !warning.empty())
         text += "\nbackup: " + warning;
