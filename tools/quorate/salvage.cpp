@@ -277,7 +277,8 @@ Result<void> print_source(const SurveyedVolume& volume, const ReadArguments& arg
     const fs::path file = volume.scratch / "salvaged.db";
     if (auto written = write_source(volume, arguments.source, arguments.digest, file); !written)
         return written;
-    if (!(std::cout << std::ifstream(file, std::ios::binary).rdbuf() << std::flush))
+    std::ostream out(unfiltered(std::cout));
+    if (!(out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush))
         return failed("write", errno, "standard output");
     return {};
 }

@@ -15,7 +15,7 @@ from pathlib import Path
 quorate, etcd, directory, verb, *words = sys.argv[1:]
 home = Path(directory)
 statefulset = {
-    "metadata": {"name": "db", "namespace": "default", "resourceVersion": "1"},
+    "metadata": {"name": "db", "namespace": "default", "uid": "1", "resourceVersion": "1"},
     "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "db"}}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
 }
 
