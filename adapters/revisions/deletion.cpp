@@ -1,7 +1,6 @@
 #include "adapters/revisions/deletion.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 
 #include "adapters/base/scratch.hpp"
@@ -15,8 +14,6 @@ namespace quorate::revisions {
 namespace {
 
 namespace fs = std::filesystem;
-
-using KeyFilter = std::function<bool(std::string_view key)>;
 
 KeyVersion key_version(const RecordKey& key, std::string_view record, Instant at) {
     KeyVersion version{.key = std::string(user_key(record)), .revision = Revision{key.place.main}};
@@ -61,7 +58,7 @@ struct DeletionSearch {
     std::vector<KeyHistory> histories = {};  // the oldest first
     std::vector<DeletionRun> runs = {};      // the newest first
 
-    Result<void> run(const KeyFilter& wanted) {
+    Result<void> run(const KeySelection& wanted) {
         histories.clear();
         for (const Point& stretch : newest_first) {
             auto history = read(stretch, wanted);
@@ -73,7 +70,7 @@ struct DeletionSearch {
         return {};
     }
 
-    Result<KeyHistory> read(const Point& stretch, const KeyFilter& wanted) const {
+    Result<KeyHistory> read(const Point& stretch, const KeySelection& wanted) const {
         const Manifest& snapshot = stretch.snapshot;
         KeyHistory history{{}, {}, snapshot.taken_at, stretch.revision};
         const Scratch db(scratch_path(workplace, "deletion"));
@@ -81,7 +78,7 @@ struct DeletionSearch {
             return tl::unexpected(got.error());
         std::map<std::string, KeyVersion> newest;
         const auto walked = disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
-            if (record.bucket != "key" || !wanted(user_key(record.value))) return;
+            if (record.bucket != "key" || !selects(wanted, user_key(record.value))) return;
             newest[std::string(user_key(record.value))] =
                 key_version(RecordKey(record.key), record.value, snapshot.taken_at);
         });
@@ -92,7 +89,7 @@ struct DeletionSearch {
         for (const Piece& piece : stretch.pieces) {
             const auto see = [&](const etcd::Change& change) {
                 if (change.revision > reached && change.revision <= stretch.revision &&
-                    wanted(change.key))
+                    selects(wanted, change.key))
                     history.changes.push_back(
                         key_version(key_of(change), change.record, piece.complete_at));
             };
@@ -151,47 +148,63 @@ std::string note_on_deletion(const std::string& key, const std::vector<DeletionR
     const bool is_close = runs.size() > 1 && run.began_at <= runs[1].ended_at + deletion_pause_max;
     if (const auto other = larger == runs.end() && is_close ? runs.begin() + 1 : larger;
         other != runs.end())
-        add("this is before the last deletion under " + key +
-            " (keys: " + std::to_string(run.keys) + "); for the state before the deletion at " +
-            utc_text(other->began_at) + " (keys: " + std::to_string(other->keys) +
-            "), use --revision " + std::to_string(other->before.revision.value));
+        add("this is before the last deletion in " + key + " (keys: " + std::to_string(run.keys) +
+            "); for the state before the deletion at " + utc_text(other->began_at) +
+            " (keys: " + std::to_string(other->keys) + "), use --revision " +
+            std::to_string(other->before.revision.value));
     return note;
+}
+
+std::string name_of_keys(const KeySelection& keys) {
+    return (keys.kind == KeySelection::Kind::kube_namespace ? "namespace " : "") + keys.name;
+}
+
+Result<std::optional<Point>> point_before_last_run(const KeySelection& wanted,
+                                                   const DeletionSearch& search) {
+    const DeletionRun& run = search.runs.front();
+    if (run.opaque_keys > 0 && !run.is_in_gap && wanted.name.starts_with("/registry/namespaces/"))
+        return tl::unexpected(opaque_namespace(wanted.name, search));
+    Point point = search.point(run.before);
+    // The earlier deletions of one key are other events, and not worth a note.
+    point.note =
+        note_on_deletion(name_of_keys(wanted),
+                         wanted.kind == KeySelection::Kind::key ? std::vector{run} : search.runs);
+    return point;
 }
 
 }  // namespace
 
+std::vector<KeySelection> deleted_keys(const Moment& moment) {
+    using Kind = KeySelection::Kind;
+    const std::string& name = moment.deleted_key;
+    if (moment.deleted_kind == Kind::kube_namespace)
+        return {{Kind::key, key_of_kube_namespace(name)}, {Kind::kube_namespace, name}};
+    if (moment.deleted_kind) return {{*moment.deleted_kind, name}};
+    if (name.ends_with('/')) return {{Kind::prefix, name}};
+    return {{Kind::key, name}, {Kind::prefix, name}};
+}
+
 Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
                                              const std::vector<Point>& past_newest_first,
-                                             const std::string& key, const fs::path& private_key,
+                                             const Moment& moment, const fs::path& private_key,
                                              const fs::path& workplace) {
     const std::vector<Point> past = without_overlaps(past_newest_first);
     DeletionSearch search{store, past, private_key,
                           workplace.empty() ? fs::temp_directory_path() : workplace};
-    bool is_prefix = key.ends_with('/');
-    if (!is_prefix) {
-        if (auto done = search.run([&](std::string_view one) { return one == key; }); !done)
-            return tl::unexpected(done.error());
-        is_prefix = !search.has_seen(KeyState::live) && !search.has_seen(KeyState::terminating);
+    for (const KeySelection& wanted : deleted_keys(moment)) {
+        if (auto done = search.run(wanted); !done) return tl::unexpected(done.error());
+        if (!search.runs.empty()) return point_before_last_run(wanted, search);
+        if (search.has_seen(KeyState::terminating))
+            return refused("has no state from before the deletion of " + name_of_keys(wanted) +
+                               " began: its oldest copy has a deletion timestamp already",
+                           "the store");
+        if (!moment.deleted_kind && search.has_seen(KeyState::live)) break;
     }
-    if (is_prefix)
-        if (auto done = search.run([&](std::string_view one) { return one.starts_with(key); });
-            !done)
-            return tl::unexpected(done.error());
-    if (search.runs.empty() && search.has_seen(KeyState::terminating))
-        return refused("has no state from before the deletion of " + key +
-                           " began: its oldest copy has a deletion timestamp already",
-                       "the store");
-    if (search.runs.empty()) return std::optional<Point>();
-    if (!is_prefix) search.runs.resize(1);
-    const DeletionRun& run = search.runs.front();
-    if (run.opaque_keys > 0 && !run.is_in_gap && key.starts_with("/registry/namespaces/"))
-        return tl::unexpected(opaque_namespace(key, search));
-    Point point = search.point(run.before);
-    point.note = note_on_deletion(key, search.runs);
-    return point;
+    return std::optional<Point>();
 }
 
-Failure no_deletion(const std::string& key, const Point& newest) {
+Failure no_deletion(const Moment& moment, const Point& newest) {
+    const std::string key = name_of_keys(deleted_keys(moment).front());
     const std::string revision = std::to_string(newest.revision.value);
     return {FailureKind::refused,
             "contains no deletion of " + key + " up to its newest change (revision " + revision +

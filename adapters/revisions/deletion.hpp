@@ -13,9 +13,14 @@
 
 namespace quorate::revisions {
 
-// The last state before the last deletion of `key` began. `key` is taken as a prefix if it ends
-// with a slash, or if the backup knows no key of exactly this name. The point's note says what a
-// person should know about the choice.
+// The keys whose deletion `moment` means, in the order in which they are tried. A name of unknown
+// kind is a prefix if it ends with a slash; otherwise it is a key first, and a prefix second. For a
+// Kubernetes namespace, its own key comes before its objects.
+std::vector<KeySelection> deleted_keys(const Moment& moment);
+
+// The last state before the last deletion that `moment` means began. A name is not taken as a
+// prefix if the backup knows a key with that name. The point's note says what a person should know
+// about the choice.
 // `past_newest_first`: the stretches of one cluster's past. Each is a snapshot with its changes up
 // to `Point::revision`; later changes in its pieces are ignored.
 // `workplace`: a directory with room for one database; empty: the directory for temporary files.
@@ -23,11 +28,11 @@ namespace quorate::revisions {
 // backup does not show where the deletion began.
 Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
                                              const std::vector<Point>& past_newest_first,
-                                             const std::string& key,
+                                             const Moment& moment,
                                              const std::filesystem::path& private_key,
                                              const std::filesystem::path& workplace);
 
 // The refusal for a store in which `before_deletion` found nothing. `newest`: its newest state.
-Failure no_deletion(const std::string& key, const Point& newest);
+Failure no_deletion(const Moment& moment, const Point& newest);
 
 }  // namespace quorate::revisions

@@ -195,7 +195,7 @@ Result<FoundState> find_revision(std::span<const StoredBackup> backups, const Pa
 
 Result<FoundState> find_deletion(store::ObjectStore& store, const Listed& listed,
                                  std::span<const StoredBackup> backups, Past past,
-                                 const std::string& key, const fs::path& private_key,
+                                 const Moment& moment, const fs::path& private_key,
                                  const fs::path& workplace) {
     const Point newest = point_of(listed, past.front());
     std::ranges::stable_sort(past, {}, [&](const Stretch& one) {
@@ -204,9 +204,9 @@ Result<FoundState> find_deletion(store::ObjectStore& store, const Listed& listed
     std::vector<Point> stretches;
     for (const Stretch& one : past)
         stretches.push_back(point_of(listed, one));
-    const auto before = before_deletion(store, stretches, key, private_key, workplace);
+    const auto before = before_deletion(store, stretches, moment, private_key, workplace);
     if (!before) return tl::unexpected(before.error());
-    if (!*before) return tl::unexpected(no_deletion(key, newest));
+    if (!*before) return tl::unexpected(no_deletion(moment, newest));
     // A later snapshot of the same timeline may have this revision too, and newer users.
     const std::size_t age = std::ranges::find(past, (*before)->snapshot.name, [&](const auto& one) {
                                 return backups[one.backup].snapshot;
@@ -359,8 +359,8 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
     const Past& past = std::get<Past>(chosen);
     const bool wants_newest = moment == Moment{} && request.snapshot.empty();
     const Result<FoundState> found =
-        !moment.deleted_key.empty()     ? find_deletion(store, listed, backups, past,
-                                                        moment.deleted_key, private_key, workplace)
+        !moment.deleted_key.empty()
+            ? find_deletion(store, listed, backups, past, moment, private_key, workplace)
         : moment.time != Instant{}      ? find_time(listed, backups, past, moment.time)
         : moment.revision != Revision{} ? find_revision(backups, past, moment.revision)
         : wants_newest                  ? FoundState{past.front()}

@@ -16,6 +16,7 @@
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/store/object_store.hpp"
 #include "core/rules/backup_choice.hpp"
+#include "core/rules/partial_restore.hpp"
 
 namespace quorate::revisions {
 
@@ -57,6 +58,8 @@ struct Moment {
     Revision revision = {};
     Instant time = {};             // since the Unix epoch
     std::string deleted_key = {};  // or prefix: before its last deletion began (deletion.hpp)
+    // What `deleted_key` names; nullopt: a key or a prefix, as the backup shows.
+    std::optional<KeySelection::Kind> deleted_kind = {};
     bool operator==(const Moment&) const = default;
 };
 

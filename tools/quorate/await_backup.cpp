@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
+#include "adapters/revisions/deletion.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/exit.hpp"
 
@@ -31,15 +32,13 @@ std::optional<Revision> stored_revision(store::ObjectStore& store,
     return newest;
 }
 
-// Whether the member's history after `stored` shows a deletion of this key, or under this prefix.
-// False also when that history has been compacted.
-bool is_deleted_after(etcd::Client& member, Revision stored, const std::string& key) {
+// Whether the member's history after `stored` shows a deletion of these keys. False also when that
+// history has been compacted.
+bool is_deleted_after(etcd::Client& member, Revision stored, const KeySelection& keys) {
     const auto answer = member.changes(stored, history_read_time);
     const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
     return changes != nullptr && std::ranges::any_of(*changes, [&](const etcd::Change& change) {
-               const bool matches = key.ends_with('/') ? change.key.starts_with(key)  //
-                                                       : change.key == key;
-               if (!matches || change.revision <= stored) return false;
+               if (change.revision <= stored || !selects(keys, change.key)) return false;
                const auto object =
                    revisions::read_kube_object(revisions::user_value(change.record));
                return change.deletes || (object && object->is_terminating);
@@ -49,8 +48,7 @@ bool is_deleted_after(etcd::Client& member, Revision stored, const std::string& 
 }  // namespace
 
 void await_deletion_in_backup(Source& source, const ServingMember& member) {
-    const std::string key = source.moment.deleted_key;
-    if (key.empty() || !source.name.empty()) return;
+    if (source.moment.deleted_key.empty() || !source.name.empty()) return;
     const auto store = store::open_store(source.place);
     if (!store) return;
     const Revision served = member.client->status(seconds(10)).revision;
@@ -65,9 +63,10 @@ void await_deletion_in_backup(Source& source, const ServingMember& member) {
     const std::string behind = source.place + ": ends at revision " +
                                std::to_string(stored->value) + ", and the cluster is at " +
                                std::to_string(served.value);
-    if (!is_deleted_after(*member.client, *stored, key))
+    const KeySelection keys = revisions::deleted_keys(source.moment).front();
+    if (!is_deleted_after(*member.client, *stored, keys))
         return warn(behind + "; deletions in between are not considered");
-    warn(behind + "; " + key + " was deleted in between, so this is the newest saved state");
+    warn(behind + "; " + keys.name + " was deleted in between, so this is the newest saved state");
     source.moment = {};
 }
 

@@ -237,9 +237,7 @@ tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
     source.asker = backup_owner(member);
     source.workplace = folder;
     if (source.moment == revisions::Moment{} && source.name.empty() && has_history(source))
-        source.moment.deleted_key = selection.kind == KeySelection::Kind::kube_namespace
-                                        ? key_of_kube_namespace(selection.name)
-                                        : selection.name;
+        source.moment = {.deleted_key = selection.name, .deleted_kind = selection.kind};
     await_deletion_in_backup(source, member);
     if (auto found = check_source(source); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));

@@ -288,6 +288,20 @@ TEST_F(Tail, TakesANameAsAPrefixOnlyIfNoKeyHasIt) {
     EXPECT_FALSE(find({.deleted_key = "/app/a"})) << "it still exists";
 }
 
+TEST_F(Tail, FindsTheDeletionUnderANameThatIsAlsoAKeyIfItsKindIsGiven) {
+    for (const char* key : {"/app", "/app/a", "/registry/namespaces/prod", "/registry/pods/prod/a"})
+        must(client().put(key, "value", patience));
+    const Manifest first = snapshot();
+    const Revision of_key = must(client().erase("/app/a", patience));
+    const Revision of_pod = must(client().erase("/registry/pods/prod/a", patience));
+    follow(first, 10);
+    using Kind = KeySelection::Kind;
+    EXPECT_EQ(find({.deleted_key = "/app", .deleted_kind = Kind::prefix})->revision.value,
+              of_key.value - 1);
+    EXPECT_EQ(find({.deleted_key = "prod", .deleted_kind = Kind::kube_namespace})->revision.value,
+              of_pod.value - 1);
+}
+
 TEST_F(Tail, EndsBeforeAPieceThatIsMissing) {
     write(5);
     const Manifest first = snapshot();
