@@ -23,6 +23,8 @@ std::string_view word_of(LossKind kind) {
             return "log";
         case LossKind::lease_times:
             return "lease-times";
+        case LossKind::later_changes:
+            return "later-changes";
     }
     return {};
 }

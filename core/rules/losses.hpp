@@ -16,10 +16,12 @@ enum class LossKind : std::uint8_t {
     v2_keys,         // those of etcd's v2 API, which are not in its database
     log,             // writes that are only in the log beside a database
     lease_times,     // how long a lease lasts
+    later_changes,   // those of a backup that lie behind a damaged or missing object
 };
 
-inline constexpr LossKind loss_kinds[] = {LossKind::users, LossKind::authentication,
-                                          LossKind::v2_keys, LossKind::log, LossKind::lease_times};
+inline constexpr LossKind loss_kinds[] = {LossKind::users,       LossKind::authentication,
+                                          LossKind::v2_keys,     LossKind::log,
+                                          LossKind::lease_times, LossKind::later_changes};
 
 struct Loss {
     LossKind kind = LossKind::users;

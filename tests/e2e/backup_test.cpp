@@ -371,7 +371,7 @@ TEST_F(SharedStore, KeepsTheSnapshotsOfEachCluster) {
     EXPECT_EQ(nlohmann::json::parse(plan.out)["keys"], 1) << plan.out;
 }
 
-TEST_F(SharedStore, GivesWhatComesBeforeADamagedChange) {
+TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
     Cluster cluster(one());
     const test::Process follower(
         {quorate_binary(), "snapshot", "follow", store, "--dir", cluster.layout().root()},
@@ -388,7 +388,9 @@ TEST_F(SharedStore, GivesWhatComesBeforeADamagedChange) {
     ASSERT_TRUE(second.ends_with(".tail.zst")) << second;
     fs::resize_file(store / second, 10);
     const fs::path db = dir / "x.db";
-    const Ran got = run({quorate_binary(), "snapshot", "get", store, "--to", db});
+    EXPECT_EQ(run({quorate_binary(), "snapshot", "get", store, "--to", db}).status, 5);
+    const Ran got =
+        run({quorate_binary(), "snapshot", "get", store, "--to", db, "--give-up", "later-changes"});
     EXPECT_EQ(got.status, 0) << got.err;
     EXPECT_NE(got.err.find("is damaged"), std::string::npos) << got.err;
     EXPECT_EQ(revisions::read_content(db)->keys, 1U);

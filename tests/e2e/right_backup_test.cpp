@@ -220,6 +220,23 @@ TEST_F(RightBackup, OfANewClusterCanBeAnyMomentAndSaysWhatItLeavesOut) {
     EXPECT_EQ(keys(), 4U);
 }
 
+TEST_F(RightBackup, IsNotAnOlderOneWithoutConsentWhenTheNewestIsDamaged) {
+    put_keys(cluster, 0, 3);
+    snapshot(cluster);
+    put_keys(cluster, 3, 6);
+    const std::string newest = snapshot(cluster)["name"];
+    const fs::path data = store / (newest + ".db.zst");
+    const fs::path manifest = store / (newest + ".json");
+    const std::function<void()> damages[] = {[&] { std::fstream(data).seekp(100) << "damaged"; },
+                                             [&] { fs::remove(data); },
+                                             [&] { fs::resize_file(manifest, 20); }};
+    for (const auto& damage : damages) {
+        damage();
+        EXPECT_EQ(plan().status, 5);
+        EXPECT_EQ(planned({"--give-up", "later-changes"})["keys"], 3);
+    }
+}
+
 TEST_F(RightBackup, IsNotOneThatAStrangerAdded) {
     put_keys(cluster, 0, 3);
     forge(snapshot(cluster), 99);

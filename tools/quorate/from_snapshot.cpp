@@ -15,6 +15,7 @@
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/candidates.hpp"
 #include "adapters/revisions/deltas.hpp"
+#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/revisions/spool.hpp"
 #include "adapters/revisions/trailer.hpp"
@@ -121,20 +122,69 @@ const Failure* damage_of_unknown_cluster(const revisions::Listed& listed) {
 struct FetchedPoint {
     revisions::Point point;
     std::string sha256;
+    Revision wanted;  // that would have been fetched if nothing was damaged
 };
+
+// The newest revision that the store once had of this timeline, by the names of its objects. The
+// data of a snapshot does not count before its manifest is there.
+Revision newest_named(const revisions::Listed& listed, ClusterId timeline) {
+    Revision newest;
+    for (const store::Object& object : listed.objects) {
+        const auto snapshot = revisions::snapshot_of(object.name);
+        if (!snapshot || snapshot->parts.timeline_tag != timeline_tag(timeline)) continue;
+        if (const auto piece = revisions::piece_of(object.name, snapshot->name))
+            newest = std::max(newest, piece->last);
+        if (object.name == revisions::manifest_object(snapshot->name))
+            newest = std::max(newest, snapshot->parts.revision);
+    }
+    return newest;
+}
+
+// A copy of the cluster or a forger writes to the same timeline, and is no sign of damage.
+revisions::Listed without_other_writers(revisions::Listed listed, const revisions::Manifest& own) {
+    for (const revisions::Manifest& other : listed.snapshots)
+        if (other.signer != own.signer || other.origin.name != own.origin.name)
+            std::erase_if(listed.objects, [&](const store::Object& object) {
+                return object.name.starts_with(other.name + ".");
+            });
+    return listed;
+}
+
+std::vector<Loss> losses_in_store(const FetchedPoint& fetched, const revisions::Listed& listed,
+                                  const Source& source) {
+    const revisions::Point& point = fetched.point;
+    Revision wanted = fetched.wanted;
+    if (source.name.empty() && source.moment == revisions::Moment{})
+        wanted = std::max(wanted, newest_named(without_other_writers(listed, point.snapshot),
+                                               point.snapshot.origin.etcd_cluster));
+    std::vector<Loss> losses;
+    if (wanted > point.revision)
+        losses.push_back({LossKind::later_changes,
+                          "the backup went on to revision " + std::to_string(wanted.value) +
+                              ", but objects are damaged or missing, so it can be read only up to "
+                              "revision " +
+                              std::to_string(point.revision.value) + " of " +
+                              utc_text(point.complete_at)});
+    if (point.has_stale_users)
+        losses.push_back(
+            {LossKind::users, "users, roles or authentication were changed after snapshot " +
+                                  point.snapshot.name + ", and come back as they were in it"});
+    return losses;
+}
 
 // What is damaged is left out: an older snapshot and more changes may bring back the same.
 Result<FetchedPoint> fetch_best(store::ObjectStore& store, revisions::Listed listed, Source source,
                                 const fs::path& to, const fs::path& changes) {
     source.workplace = fs::absolute(to).parent_path();
-    for (;;) {
+    for (Revision wanted;;) {
         const auto point = find_in_store(store, listed, source);
+        if (point) wanted = std::max(wanted, point->revision);
         const auto room = point ? check_room(to, point->snapshot.db_size) : Result<void>();
         if (!room) return tl::unexpected(room.error());
         const auto got =
             point ? revisions::fetch_point(store, *point, to, source.private_key, changes)
                   : tl::unexpected(point.error());
-        if (got) return FetchedPoint{*point, *got};
+        if (got) return FetchedPoint{*point, *got, wanted};
         const Failure& why = got.error();
         // Every other object would fail in the same way.
         const bool lacks_key = why.what.find("--identity") != std::string::npos;
@@ -347,11 +397,7 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
         point->revision == snapshot.content.revision
             ? std::string()
             : " and the changes up to revision " + std::to_string(point->revision.value);
-    std::vector<Loss> losses;
-    if (point->has_stale_users)
-        losses.push_back(
-            {LossKind::users, "users, roles or authentication were changed after snapshot " +
-                                  snapshot.name + ", and come back as they were in it"});
+    const std::vector<Loss> losses = losses_in_store(*best, *listed, source);
     return Fetched{snapshot.name + later,   snapshot.name,      point->revision, best->sha256,
                    snapshot.origin.lineage, point->complete_at, losses,          point->ancestry,
                    snapshot.signer};
