@@ -76,6 +76,7 @@ test('reader_laws', executable('reader_laws', 'main.cpp', 'reader_laws.cpp',
   adapters + 'disk/membership.cpp', adapters + 'disk/snap.cpp', adapters + 'disk/volume.cpp',
   adapters + 'host/settings.cpp', adapters + 'local/desired.cpp', adapters + 'local/file_lock.cpp', adapters + 'disk/wal.cpp',
   adapters + 'base/lock_holders.cpp', adapters + 'base/units.cpp',
+  adapters + 'base/deleted_on_signal.cpp', adapters + 'host/yaml_reader.cpp',
   include_directories: root, override_options: together, link_with: core_wire,
   dependencies: [gtest, rapidcheck, dependency('nlohmann_json', include_type: 'system'),
     yaml]), suite: ['property', 'watched'], timeout: 300)
