@@ -124,11 +124,19 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     const auto damaged = [&](const Failure& failure) {
         return refused("is damaged: " + failure.what, packed.object);
     };
-    if (!read) return read.error().where == "zstd" ? damaged(read.error()) : read;
+    const auto explained = [&](const Failure& failure) {
+        if (failure.what.find("no identity matched") == std::string::npos)
+            return tl::unexpected(failure);
+        return refused("was not encrypted to the key in " + private_key.string() +
+                           "; give another file with --identity",
+                       packed.object);
+    };
+    if (!read)
+        return read.error().where == "zstd" ? damaged(read.error()) : explained(read.error());
     if (!packed.sha256.empty() && hex_of(hash.finish()) != packed.sha256)
         return refused("is damaged: its SHA-256 does not match the manifest", packed.object);
     if (age)
-        if (auto whole = age->finish(); !whole) return whole;
+        if (auto whole = age->finish(); !whole) return explained(whole.error());
     if (auto whole = unpacker.finish(); !whole) return damaged(whole.error());
     return {};
 }

@@ -137,6 +137,8 @@ std::optional<Piece> parse_piece(std::string_view name) {
 
 // Between a write and the time that its piece has, unless the store was away.
 constexpr Span usual_delay = seconds(70);
+// The same for any key but those that Kubernetes renews all the time.
+constexpr Span saving_delay = seconds(5);
 
 Point point_of(const Listed& listed, const Stretch& stretch) {
     const Manifest& snapshot = listed.snapshots[stretch.backup];
@@ -175,6 +177,12 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
     if (later == changes.end())
         return FoundState{*state, "the newest change before that time is from " +
                                       utc_text(complete_at) + "; any later writes are missing"};
+    // Changes carry no time of their own, only that of the piece.
+    if (later->at <= time + saving_delay)
+        return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +
+                                      " are left out, although some may be from before that time; "
+                                      "to include them, use --revision " +
+                                      std::to_string(later->until.value)};
     if (time < complete_at + usual_delay) return FoundState{*state};
     return FoundState{*state, "this is the state as of " + utc_text(complete_at) +
                                   "; the next restore point is " + utc_text(later->at)};

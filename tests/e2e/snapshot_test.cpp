@@ -318,7 +318,7 @@ TEST_P(SnapshotsOfOneRelease, AreEncryptedToPublicKeys) {
               0);
 
     const std::string plain = dir / "plain.db";
-    EXPECT_EQ(snapshot({"get", store, "--to", plain}).status, 7) << "without the key";
+    EXPECT_EQ(snapshot({"get", store, "--to", plain}).status, 2) << "without the key";
     EXPECT_EQ(snapshot({"get", store, "--to", plain, "--identity", identity}).status, 0);
     cluster().stop_all();
     fs::remove_all(cluster().volume(0));

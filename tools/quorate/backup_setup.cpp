@@ -169,8 +169,9 @@ Result<void> check_backup_store(const BackupPlan& plan) {
         if (listed && std::ranges::any_of(listed->snapshots, &revisions::Manifest::encrypted))
             return refused(
                 "holds encrypted snapshots, and this backup would be plain; give a public key, or "
-                "none, with quorate up --set backup_encrypt_to=KEY or quorate backup enable "
-                "--encrypt-to KEY",
+                "none, with quorate up --set backup_encrypt_to=KEY, or for a running cluster "
+                "quorate backup enable --encrypt-to KEY; to restore them into a new cluster, also "
+                "give quorate up --from STORE --identity PRIVATE-KEY-FILE",
                 plan.settings.store);
         if (!listed && listed.error().kind == FailureKind::unavailable)
             return tl::unexpected(listed.error());

@@ -96,6 +96,7 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
         // These may be there: settings, logs with our output, and what is left of an `up` that
         // failed before it started its first agent.
         if (path == layout.config() || path == layout.cluster() || path == layout.pki() ||
+            name.starts_with(".pki.") || name.find(".scratch.") != std::string::npos ||
             path == backup_settings_file(layout).parent_path() || path.extension() == ".log" ||
             is_made_for_a_replica(layout, path))
             continue;

@@ -135,7 +135,10 @@ Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
-    FollowReport report({arguments.report, arguments.store, encrypts}, metrics);
+    const local::Layout home = home_at(arguments.dir);
+    const bool is_on_machine = arguments.endpoint.empty() && !is_pod(home);
+    FollowReport report(
+        {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(home) : ""}, metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
         return fail(Exit::usage, cause);

@@ -61,7 +61,7 @@ void FollowReport::warn_once(const Failure& failure) {
 
 FollowReport::Advice FollowReport::advice_for(BackupTrouble trouble) {
     const std::string check =
-        "test the store with quorate snapshot check " + as_word(options_.store);
+        "test the store with quorate snapshot check " + as_word(options_.store) + options_.in_dir;
     switch (trouble) {
         case BackupTrouble::none:
             return {""};

@@ -34,6 +34,7 @@ class FollowReport {
         std::string file;  // empty: none is written
         std::string store;
         bool encrypted = false;
+        std::string in_dir = {};  // " --dir D" if D remembers the credentials of the store
     };
     FollowReport(Options options, metrics::BackupMetrics& metrics);
 

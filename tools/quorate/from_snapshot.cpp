@@ -428,6 +428,9 @@ Result<Bytes> check_source(const Source& source) {
     }
     const auto found = find_in_store(**store, *listed, source);
     if (!found) return tl::unexpected(found.error());
+    if (found->snapshot.encrypted && source.private_key.empty())
+        return refused("is encrypted; specify the private key file with --identity",
+                       found->snapshot.name);
     return Bytes{found->snapshot.db_size};
 }
 

@@ -166,10 +166,8 @@ Exit apply(const RestoreArguments& arguments) {
     const bool runs = running_up(layout).has_value();
     const Revision before = served_revision(layout);
     if (before > plan->served)
-        std::cout
-            << before.value - plan->served.value
-            << " revisions have been written since the plan was made; they are set aside as well"
-            << std::endl;
+        std::cout << "the cluster has gone on to revision " << before.value
+                  << " since the plan was made; those writes are set aside as well" << std::endl;
     const auto remember = [&](std::uint32_t replicas) {
         plan->replicas = replicas;
         return write_restore_plan(layout, *plan);

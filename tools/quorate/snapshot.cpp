@@ -20,6 +20,7 @@
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/agents.hpp"
+#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/follow.hpp"
 #include "tools/quorate/from_snapshot.hpp"
@@ -86,8 +87,9 @@ std::string render(const std::vector<Manifest>& all, const std::vector<store::Ob
             {one.name, utc_text(one.taken_at), std::to_string(one.content.revision.value),
              render_reach(objects, one), std::to_string(one.content.keys), render_size(one.db_size),
              render_size(one.size), render_proof(one, revisions::drilled_at(objects, one.name)),
-             one.encrypted ? "age" : "-", one.signer.empty() ? "no" : one.signer.substr(0, 16),
-             one.origin.etcd_version, one.origin.name, one.origin.lineage.value.substr(0, 8),
+             one.encrypted ? "age" : "-",
+             one.signer.empty() ? "no" : one.signer.substr(0, 16) + "...", one.origin.etcd_version,
+             one.origin.name, one.origin.lineage.value.substr(0, 8),
              timeline_text(one.origin.etcd_cluster), render_parent(one)});
     return render_table(rows);
 }
@@ -302,7 +304,16 @@ void add_snapshot(const Verb& program) {
     add_new_snapshot(created, *arguments);
     created.runs([arguments] { return create(*arguments); });
     add_follow(verb);
-    add_snapshots_of_store(verb, {[](const Verb&) {}, [](const Words&) { return std::nullopt; }});
+    const auto add_dir = [arguments](const Verb& one) {
+        one.add_option("--dir", arguments->dir,
+                       "directory of a cluster that remembers the credentials of this store")
+            .show_default();
+    };
+    add_snapshots_of_store(verb, {add_dir, [arguments](const Words& words) {
+                                      use_remembered_variables(home_at(arguments->dir),
+                                                               words.at(1));
+                                      return std::nullopt;
+                                  }});
 }
 
 void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {

@@ -374,6 +374,10 @@ void say_what_was_not_restored(const Plan& plan, const Source& source, bool has_
     if (has_new_ca && plan.setup.tls)
         std::cout << "the CA is new, so every client needs the new certificates in "
                   << plan.layout.pki().string() << std::endl;
+    if (const auto key = pki::public_signing_key(plan.layout.pki() / pki::signing_key_file);
+        has_new_ca && key)
+        std::cout << "backups are signed with a new key; keep it for --signed-by: " << *key
+                  << std::endl;
     if (plan.backup.settings.enabled) return;
     std::error_code error;
     const bool is_store = store::is_url(from) || std::filesystem::is_directory(from, error);
@@ -484,11 +488,16 @@ Exit up(const UpArguments& arguments) {
         undo();
         return fail(Exit::usage, free.error());
     }
-    const bool has_new_ca = !present(layout.pki() / "ca.crt");
+    // Until a restore has succeeded, no later `up` may begin with an empty cluster. That later one
+    // must also know that the CA is not the one that clients have.
+    const std::filesystem::path new_ca = layout.cluster() / "ca-is-new";
+    if (!arguments.from.place.empty()) {
+        auto noted = note_beginning(layout);
+        if (noted && !present(layout.pki() / "ca.crt")) noted = replace_file(new_ca, "");
+        if (!noted) return fail(Exit::failed, noted.error());
+    }
     if (auto settled = settle(*planned); !settled) return fail(Exit::failed, settled.error());
     if (!arguments.from.place.empty()) {
-        // Until it has succeeded, no later `up` may begin with an empty cluster.
-        if (auto noted = note_beginning(layout); !noted) return fail(Exit::failed, noted.error());
         auto place = place_on_one_machine(layout, planned->setup);
         if (!place) return fail(Exit::usage, place.error());
         RestoredVolume volume(std::move(*place));
@@ -511,7 +520,7 @@ Exit up(const UpArguments& arguments) {
         if (auto put = volume.put_in_place("interrupted-restore"); !put)
             return fail(Exit::failed, put.error());
         std::cout << "starting with the data from " << *name << std::endl;
-        say_what_was_not_restored(*planned, arguments.from, has_new_ca);
+        say_what_was_not_restored(*planned, arguments.from, std::filesystem::remove(new_ca, error));
     }
     if (planned->backup.is_changed) std::cout << render(planned->backup, layout) << std::flush;
     if (replicas > 0 && replicas % 2 == 0)
