@@ -237,6 +237,16 @@ TEST_F(RightBackup, IsNotAnOlderOneWithoutConsentWhenTheNewestIsDamaged) {
     }
 }
 
+TEST_F(RightBackup, IsNotThatOfTheTimelineBeforeWhenTheNewestOneCannotBeRead) {
+    snapshot(cluster);
+    restore();
+    const std::string newest = snapshot(cluster)["name"];
+    fs::resize_file(store / (newest + ".json"), 20);
+    const Ran stopped = plan();
+    EXPECT_EQ(stopped.status, 2);
+    EXPECT_TRUE(has(stopped.err, "its timeline has no whole snapshot")) << stopped.err;
+}
+
 TEST_F(RightBackup, IsNotOneThatAStrangerAdded) {
     put_keys(cluster, 0, 3);
     forge(snapshot(cluster), 99);

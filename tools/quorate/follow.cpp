@@ -135,10 +135,11 @@ Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
-    const local::Layout home = home_at(arguments.dir);
-    const bool is_on_machine = arguments.endpoint.empty() && !is_pod(home);
+    const local::Layout layout = home_at(arguments.dir);
+    const bool is_on_machine = arguments.endpoint.empty() && !is_pod(layout);
     FollowReport report(
-        {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(home) : ""}, metrics);
+        {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},
+        metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
         return fail(Exit::usage, cause);
@@ -159,8 +160,7 @@ Exit follow(const FollowArguments& arguments) {
         return refuse(text_of(opened.error()));
     report.refuse("");
 
-    const local::Layout layout = home_at(arguments.dir);
-    if (arguments.endpoint.empty() && !is_pod(layout))
+    if (is_on_machine)
         if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const fs::path workplace = workplace_of(arguments, layout);
     if (!present(workplace))

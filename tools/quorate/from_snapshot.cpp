@@ -106,17 +106,22 @@ Result<void> check_unchanged(const Source& source, const std::string& sha256) {
                    source.place);
 }
 
-// A snapshot that cannot be read may be the only one of the wanted cluster. Null: each of them is
-// of a timeline that has a whole one too.
-const Failure* damage_of_unknown_cluster(const revisions::Listed& listed) {
-    for (const Failure& one : listed.damaged) {
+// A snapshot that cannot be read may be the only one of the wanted cluster or of its newest
+// timeline. nullopt: each of them is of a timeline that has a whole one too.
+std::optional<Failure> damage_of_unknown_timeline(const revisions::Listed& listed, Revision found) {
+    std::vector<Failure> damaged = listed.damaged;
+    for (const std::string& object : listed.unfinished)
+        if (const auto piece = revisions::piece_of(object, revisions::snapshot_of(object)->name);
+            piece && piece->last > found)
+            damaged.push_back({FailureKind::refused, "has no manifest", object});
+    for (const Failure& one : damaged) {
         const auto name = revisions::snapshot_of(fs::path(one.where).filename().string());
         if (name && std::ranges::none_of(listed.snapshots, [&](const revisions::Manifest& whole) {
                 return timeline_tag(whole.origin.etcd_cluster) == name->parts.timeline_tag;
             }))
-            return &one;
+            return one;
     }
-    return nullptr;
+    return std::nullopt;
 }
 
 struct FetchedPoint {
@@ -329,9 +334,10 @@ Result<revisions::Point> find_in_store(store::ObjectStore& store, const revision
         {source.asker, source.cluster, source.timeline, *signers, source.name});
     if (!point && point.error().where == "the store") point.error().where = source.place;
     const bool is_named = !(source.name + source.cluster + source.timeline).empty();
-    if (const Failure* damage = damage_of_unknown_cluster(listed);
-        damage != nullptr && point && !is_named && signers->empty())
-        return refused(text_of(*damage) + ", and it is the only snapshot of its timeline; to use " +
+    if (const auto damage =
+            point && !is_named ? damage_of_unknown_timeline(listed, point->revision) : std::nullopt;
+        damage && source.moment == revisions::Moment{})
+        return refused(text_of(*damage) + ", and its timeline has no whole snapshot; to use " +
                            point->snapshot.name + " of " + point->snapshot.origin.name +
                            " instead, add --timeline " +
                            timeline_text(point->snapshot.origin.etcd_cluster),

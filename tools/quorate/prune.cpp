@@ -1,7 +1,10 @@
 #include "tools/quorate/prune.hpp"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 
+#include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/exit.hpp"
@@ -28,6 +31,33 @@ void warn_of(const revisions::Manifest& snapshot, RetentionVerdict::Oddity oddit
                         "of this cluster is deleted; delete the unwanted history with quorate "
                         "snapshot delete");
     }
+}
+
+// A manifest says that its snapshot was whole when it was written. Before older ones go, the newest
+// one that stays must still be: this reads it once, and needs no private key.
+Result<void> check_what_stays(store::ObjectStore& store, const Surplus& surplus) {
+    std::set<std::string> checked;
+    for (const revisions::Manifest& going : surplus.snapshots) {
+        const revisions::Manifest* newest = nullptr;
+        for (const auto& [one, reason] : surplus.kept)
+            if (one.origin.lineage == going.origin.lineage && one.signer == going.signer &&
+                (one.origin.name == going.origin.name || one.origin.epoch == Epoch{}) &&
+                (newest == nullptr || std::tie(one.origin.epoch, one.content.revision) >=
+                                          std::tie(newest->origin.epoch, newest->content.revision)))
+                newest = &one;
+        if (newest == nullptr || !checked.insert(newest->name).second) continue;
+        Sha256 hash;
+        const std::string object = newest->name + (newest->encrypted ? ".db.zst.age" : ".db.zst");
+        auto read = store.read(object, [&](std::string_view bytes) {
+            hash.add(bytes);
+            return Result<void>();
+        });
+        if (!read) return read;
+        if (hex_of(hash.finish()) != newest->sha256)
+            return refused("is damaged, so no older snapshot was deleted; take a new snapshot",
+                           object);
+    }
+    return {};
 }
 
 }  // namespace
@@ -71,6 +101,7 @@ std::string render(const Surplus& surplus) {
 
 Result<void> delete_surplus(store::ObjectStore& store, const revisions::Listed& listed,
                             const Surplus& surplus) {
+    if (auto whole = check_what_stays(store, surplus); !whole) return whole;
     for (const revisions::Manifest& one : surplus.snapshots) {
         if (auto gone = revisions::delete_snapshot(store, listed.objects, one.name); !gone)
             return gone;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/manifest.hpp"
@@ -21,7 +22,7 @@ revisions::Manifest put_snapshot(test::MemoryStore& store, Instant taken_at) {
     manifest.name = utc_stamp_ms(taken_at) + "-r1";
     manifest.origin.lineage = Lineage{"0c6e"};
     manifest.content.revision = Revision{1};
-    manifest.sha256 = "ab12";
+    manifest.sha256 = hex_of(Sha256().finish());
     store.bytes_of[revisions::manifest_object(manifest.name)] = revisions::to_json(manifest);
     store.bytes_of[manifest.name + ".db.zst"] = "";
     for (int i = 2; i < 2 + changes; ++i)
@@ -61,6 +62,16 @@ TEST(Prune, KeepsWhatADrillRestoredLast) {
     ASSERT_TRUE(tidy_after(next, store, *revisions::parse_retention("last=1")));
     EXPECT_EQ(store.bytes_of.size(), 101U);
     EXPECT_TRUE(has(next));
+}
+
+TEST(Prune, DeletesNothingWhenTheSnapshotThatStaysIsDamaged) {
+    test::MemoryStore store;
+    const auto older = put_snapshot(store, clock::wall() - hours(24 * 9));
+    auto newest = put_snapshot(store, clock::wall() - hours(24 * 8));
+    newest.sha256 = "of other bytes";
+    store.bytes_of[revisions::manifest_object(newest.name)] = revisions::to_json(newest);
+    EXPECT_FALSE(tidy_after(newest, store, *revisions::parse_retention("last=1")));
+    EXPECT_TRUE(store.bytes_of.contains(revisions::manifest_object(older.name)));
 }
 
 TEST(Prune, LeavesTheFilesOfOtherPrograms) {
