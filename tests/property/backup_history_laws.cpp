@@ -96,7 +96,7 @@ class World {
         const Cluster& chosen = clusters_[*writer];
         for (std::size_t other = 0; other < clusters_.size(); ++other) {
             if (other == *writer || !clusters_[other].backed_up) continue;
-            RC_ASSERT(chosen.replaces.contains(other) || chosen.twins.contains(other));
+            RC_ASSERT(stands_for(chosen, other));
             followed_a_fork = true;
         }
     }
@@ -128,6 +128,12 @@ class World {
         if (!writer || (*writer != index && !clusters_[index].twins.contains(*writer)))
             return false;
         return content_of(state) == clusters_[*writer].backed_up;
+    }
+    bool stands_for(const Cluster& chosen, std::size_t other) const {
+        return chosen.twins.contains(other) ||
+               std::any_of(chosen.replaces.begin(), chosen.replaces.end(), [&](std::size_t lost) {
+                   return lost == other || clusters_[lost].twins.contains(other);
+               });
     }
     bool has_way_to(std::size_t index) const {
         return std::any_of(store_.begin(), store_.end(), [&](const StoredBackup& one) {
@@ -251,8 +257,6 @@ class World {
         if (replaces) {
             child.replaces = clusters_[parent].replaces;
             child.replaces.insert(parent);
-            for (const std::size_t twin : clusters_[parent].twins)
-                child.replaces.insert(twin);
         }
         clusters_.push_back(std::move(child));
     }
