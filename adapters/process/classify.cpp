@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "adapters/base/json_reader.hpp"
+#include "adapters/base/ordered_json_reader.hpp"
 
 namespace quorate::process {
 namespace {
@@ -150,7 +150,7 @@ Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
 // The readable part of a line of etcd's log. Other lines and truncated ones stay as they are.
 std::string words_of(const std::string& line) {
     using Json = nlohmann::ordered_json;
-    const Json said = parse_json(line);
+    const Json said = parse_ordered_json(line);
     if (!said.is_object() || !said.contains("msg") || !said["msg"].is_string()) return line;
     std::string words = said["msg"].get<std::string>();
     constexpr std::array<std::string_view, 6> beside{"msg",    "level",      "ts",

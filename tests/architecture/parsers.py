@@ -10,7 +10,7 @@ from pathlib import Path
 
 import source
 
-# A call of a library's parser, and the one file that may make it.
+# A call of a library's parser, and the one file that may make it. That of JSON has a twin for ordered fields.
 READERS = [
     (re.compile(r"\b\w*[jJ]son::(?:parse|sax_parse|accept)\s*\("), "adapters/base/json_reader.hpp"),
     (re.compile(r"\bYAML::(?:Load\w*\s*\(|Parser\b)"), "adapters/host/yaml_reader.cpp"),
@@ -21,7 +21,7 @@ READERS = [
 def problems_in(path, text):
     bare = source.code(text)
     for call, reader in READERS:
-        if str(path) == reader:
+        if str(path).replace("ordered_json", "json") == reader:
             continue
         for match in call.finditer(bare):
             yield (f"{path}:{source.line_of(bare, match.start())}: {match.group()} has no limit of "
