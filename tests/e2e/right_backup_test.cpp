@@ -80,6 +80,11 @@ struct RightBackup : testing::Test {
         EXPECT_FALSE(fs::exists(cluster.layout().cluster())) << "nothing was changed";
         return ran;
     }
+    Ran etcdctl(const std::string& words) const {
+        return run(
+            {"sh", "-c",
+             ". " + cluster.layout().client_env().string() + " && ETCDCTL_API=3 etcdctl " + words});
+    }
     void await_backup() {
         const std::int64_t now = clock::wall().us;
         cluster.await("the backup", [&] {
@@ -144,6 +149,11 @@ TEST_F(RightBackup, OutlivesADeletionOfMostKeysAndEachOtherDeletionIsPrinted) {
 TEST_F(RightBackup, ComesBackOnANewMachineByThePrintedStep) {
     lose_machine();
     up({"--backup", store});
+    for (const char* words :
+         {"role add reader", "user add alice:secret", "user grant-role alice reader",
+          "user add root:secret", "user grant-role root root", "user add 'quorate client:secret'",
+          "user grant-role 'quorate client' root", "auth enable"})
+        ASSERT_EQ(etcdctl(words).status, 0) << words;
     for (const int count : {5, 9}) {
         put_keys(cluster, 0, count);
         await_backup();
@@ -153,6 +163,8 @@ TEST_F(RightBackup, ComesBackOnANewMachineByThePrintedStep) {
         ASSERT_TRUE(has(stopped.err, "add --from " + store.string())) << stopped.err;
         up({"--backup", store, "--from", store});
         EXPECT_EQ(keys(), count);
+        EXPECT_TRUE(has(etcdctl("user get alice").out, "reader"));
+        EXPECT_TRUE(has(etcdctl("--user alice:secret get key0").err, "permission denied"));
     }
 }
 
