@@ -4,6 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "adapters/base/json_reader.hpp"
+#include "adapters/base/sha256.hpp"
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/tail.hpp"
 #include "adapters/store/packing.hpp"
@@ -31,14 +33,27 @@ class OneObject final : public quorate::store::ObjectStore {
     std::string_view bytes_;
 };
 
+// The fuzzer could not guess a manifest's own hash either.
+std::string with_own_hash(const std::string& text) {
+    nlohmann::json json = quorate::parse_json(text);
+    if (!json.is_object()) return text;
+    json.erase("manifest_sha256");
+    quorate::Sha256 hash;
+    hash.add(json.dump());
+    json["manifest_sha256"] = quorate::hex_of(hash.finish());
+    return json.dump();
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     using namespace quorate::revisions;
     const std::string input(reinterpret_cast<const char*>(bytes), size);
-    if (const auto manifest = parse_manifest(input, "x"); manifest)
+    if (const auto manifest = parse_manifest(with_own_hash(input), "x"); manifest)
         if (to_json(*parse_manifest(to_json(*manifest), "x")) != to_json(*manifest))
             __builtin_trap();
+    parse_ancestry(input);
+    snapshot_of(input);
     OneObject store(input);
     LeaseTimes leases;
     const auto see = [](const quorate::etcd::Change&) {};
