@@ -405,8 +405,7 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
             : " and the changes up to revision " + std::to_string(point->revision.value);
     const std::vector<Loss> losses = losses_in_store(*best, *listed, source);
     return Fetched{snapshot.name + later,   snapshot.name,      point->revision, best->sha256,
-                   snapshot.origin.lineage, point->complete_at, losses,          point->ancestry,
-                   snapshot.signer};
+                   snapshot.origin.lineage, point->complete_at, losses,          point->ancestry};
 }
 
 bool is_half_begun(const local::Layout& layout) { return present(mark(layout)); }

@@ -51,7 +51,6 @@ struct Fetched {
     Instant at = {};                  // when it was taken, or the last change written; 0: not known
     std::vector<Loss> losses = {};    // what the source has, or had, and the fetched file lacks
     std::vector<Fork> ancestry = {};  // of the timeline that begins with it
-    std::string signer = {};          // of a snapshot in a store; empty: it is not signed
 };
 
 // Writes the plain snapshot of etcd to a file. `changes`: as in revisions::fetch_point.
