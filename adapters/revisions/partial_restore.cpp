@@ -216,7 +216,7 @@ Result<PartialRestorePlan> restore_keys(etcd::Client& member, const SavedKeys& s
         if (outcome || outcome.error().kind == FailureKind::refused) return outcome;
         in_vain = restorer.written.size() > written_before ? 0 : in_vain + 1;
         if (in_vain == attempts_without_progress_max) return outcome;
-        std::this_thread::sleep_for(pause_before_retry);
+        std::this_thread::sleep_for(pause_before_retry);  // no event says that etcd writes again
     }
 }
 

@@ -43,7 +43,7 @@ Result<http::Response> RetryingClient::send(http::Request request, Download* dow
             return unavailable(quoted_in_line(answer.error().what) + "; " + advice_,
                                origin ? origin->text() : "the store");
         }
-        std::this_thread::sleep_for(first_pause * (1 << (attempt - 1)));
+        std::this_thread::sleep_for(first_pause * (1 << (attempt - 1)));  // spares a busy server
     }
 }
 

@@ -75,7 +75,7 @@ Result<Json> scale_if_unchanged(const Cluster& cluster, const Json& known, std::
 }
 
 RestoreStep await_no_pods(const Cluster& cluster, const Json& stopped, Instant until) {
-    for (;; std::this_thread::sleep_for(restore_poll_period)) {
+    for (;; std::this_thread::sleep_for(restore_poll_period)) {  // kubectl gives no events
         const auto now = read_unchanged(cluster, stopped);
         if (!now && now.error().kind == FailureKind::refused) return step_failed(now.error());
         const auto pods = cluster.pods_now();
