@@ -4,10 +4,10 @@
 
 #include "core/base/names.hpp"
 #include "core/lifecycles/alarm.hpp"
-#include "core/lifecycles/authority.hpp"
 #include "core/lifecycles/backup.hpp"
 #include "core/lifecycles/backup_run.hpp"
 #include "core/lifecycles/cluster.hpp"
+#include "core/lifecycles/lease.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
 #include "core/lifecycles/migration.hpp"

@@ -30,7 +30,7 @@ boost = dependency('boost', version: '>= 1.81', include_type: 'system')
 # Not with clang: it refuses a precompiled header from ccache, because the files are newer.
 gcc = compiler.get_id() == 'gcc'
 core_lifecycles = static_library('core_lifecycles',
-  'lifecycles/alarm.cpp', 'lifecycles/authority.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
+  'lifecycles/alarm.cpp', 'lifecycles/lease.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
   'lifecycles/process.cpp', 'lifecycles/membership_change.cpp', 'lifecycles/replica.cpp', 'lifecycles/space.cpp',
   'lifecycles/volume.cpp', 'lifecycles/migration.cpp', 'lifecycles/backup_run.cpp',
   include_directories: root, link_with: core_rules, dependencies: boost,

@@ -37,7 +37,7 @@ std::string fault_of_exit(const Facts& facts, const ChildExit& exit) {
                                 (exit.exit_class == ExitClass::unknown && exit.signal == 0);
     if (may_be_removed && scaled_away) return {};
     const std::string etcd = "etcd on " + named(facts.settings.self);
-    // The agent puts this in place of etcd's last line (adapters/host/causes.cpp).
+    // The agent puts this in place of etcd's last line (adapters/status/causes.cpp).
     if (exit.exit_class == ExitClass::killed &&
         exit.last_line.find("lack of memory") != std::string::npos)
         return etcd + " was killed by the kernel for lack of memory";

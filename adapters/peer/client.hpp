@@ -7,7 +7,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/peer/address.hpp"
 #include "adapters/peer/files.hpp"
-#include "adapters/peer/letter.hpp"
+#include "adapters/peer/signed_report.hpp"
 #include "core/base/instant.hpp"
 
 namespace quorate::peer {

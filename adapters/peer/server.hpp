@@ -17,7 +17,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/peer/address.hpp"
 #include "adapters/peer/files.hpp"
-#include "adapters/peer/letter.hpp"
+#include "adapters/peer/signed_report.hpp"
 
 namespace quorate::peer {
 

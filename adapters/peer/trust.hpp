@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/peer/letter.hpp"
+#include "adapters/peer/signed_report.hpp"
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX and SSL
 struct ssl_st;

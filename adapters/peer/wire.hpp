@@ -10,7 +10,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/peer/files.hpp"
-#include "adapters/peer/letter.hpp"
+#include "adapters/peer/signed_report.hpp"
 #include "adapters/peer/trust.hpp"
 
 namespace quorate::peer {

@@ -20,6 +20,9 @@
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/wal.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
+#include "adapters/object_store/inflater.hpp"
+#include "adapters/object_store/packing.hpp"
+#include "adapters/object_store/program_filter.hpp"
 #include "adapters/revisions/kine.hpp"
 #include "adapters/revisions/lease_times.hpp"
 #include "adapters/revisions/record.hpp"
@@ -27,9 +30,6 @@
 #include "adapters/revisions/tar_reader.hpp"
 #include "adapters/revisions/unpacked_size.hpp"
 #include "adapters/revisions/zip_reader.hpp"
-#include "adapters/store/inflater.hpp"
-#include "adapters/store/packing.hpp"
-#include "adapters/store/program_filter.hpp"
 
 namespace quorate::revisions {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/tail.hpp"
-#include "adapters/store/object_store.hpp"
 
 namespace quorate::revisions {
 

@@ -14,13 +14,13 @@
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/object_store/inflater.hpp"
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/lease_times.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/tail.hpp"
-#include "adapters/store/inflater.hpp"
 
 namespace quorate::revisions {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "adapters/store/object_store.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "core/base/ids.hpp"
 #include "core/rules/losses.hpp"
 

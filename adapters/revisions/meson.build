@@ -3,5 +3,5 @@ adapters_revisions = static_library('adapters_revisions', 'archive.cpp', 'compac
   'deletion.cpp', 'kube_object.cpp', 'candidates.cpp',
   'partial_restore.cpp',
   'users.cpp', 'zip_reader.cpp',
-  include_directories: root, link_with: [adapters_clock, adapters_disk, adapters_etcd, adapters_pki, adapters_sql, adapters_store, core_rules],
+  include_directories: root, link_with: [adapters_clock, adapters_disk, adapters_etcd, adapters_pki, adapters_sql, adapters_object_store, core_rules],
   dependencies: json, override_options: together)

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "adapters/base/sha256.hpp"
-#include "adapters/store/packing.hpp"
-#include "adapters/store/program_filter.hpp"
+#include "adapters/object_store/packing.hpp"
+#include "adapters/object_store/program_filter.hpp"
 
 namespace quorate::revisions {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/store/object_store.hpp"
 
 namespace quorate::revisions {
 

@@ -13,9 +13,9 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/store/object_store.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/rules/backup_retention.hpp"

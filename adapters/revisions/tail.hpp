@@ -12,9 +12,9 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot.hpp"
-#include "adapters/store/object_store.hpp"
 #include "core/rules/backup_choice.hpp"
 #include "core/rules/partial_restore.hpp"
 

@@ -14,11 +14,11 @@
 #include "adapters/base/result.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/log_hash.hpp"
 #include "adapters/revisions/snapshot.hpp"
 #include "adapters/revisions/tail.hpp"
-#include "adapters/store/object_store.hpp"
 
 namespace quorate::revisions {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "adapters/store/object_store.hpp"
+#include "adapters/object_store/object_store.hpp"
 
 namespace quorate::revisions {
 

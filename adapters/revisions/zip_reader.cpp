@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "adapters/disk/bytes.hpp"
-#include "adapters/store/inflater.hpp"
+#include "adapters/object_store/inflater.hpp"
 
 namespace quorate::revisions {
 namespace {

@@ -56,7 +56,7 @@ Settings Agent::settings() const {
 }
 
 // The journal is on the volume, and an etcd that an earlier agent left running must have ended
-// first [adapters/host/agent.cpp run_agent].
+// first [adapters/agent/agent.cpp run_agent].
 bool Agent::may_open() const {
     if (world_.cluster.process(self_).life == Life::down) return takes_records();
     world_.faults.felt(Fault::leftover);
@@ -161,13 +161,13 @@ void Agent::post(Observation observation) {
     world_.kernel.note_deed(std::uint64_t{self_} << 8 | observation.index());
     world_.oracles.observed(self_, observation);
     // A joining replica needs answers that were asked for after the record arrived, so all probe
-    // results are posted again [adapters/host/agent.cpp].
+    // results are posted again [adapters/agent/agent.cpp].
     if (std::holds_alternative<RecordSeen>(observation) &&
         state().replica.phase != ReplicaPhase::serving)
         for (PostedStatus& posted : posted_)
             posted.status.reset();
     // The core drops what it knew of this etcd, so an equal answer of the next one is posted again
-    // [adapters/host/outbox.cpp Outbox::etcd_exited].
+    // [adapters/agent/outbox.cpp Outbox::etcd_exited].
     if (std::holds_alternative<EtcdExited>(observation)) {
         posted_[self_].status.reset();
         posted_list_.reset();

@@ -190,7 +190,7 @@ class Agent final : private PartOfWorld,
     void renew_lease(std::uint64_t fence);
     void leave(const std::string& why);
     Settings settings() const;
-    // agent_peers.cpp: the counterpart of adapters/host/peers.cpp.
+    // agent_peers.cpp: the counterpart of adapters/agent/peers.cpp.
     void begin_peers();
     void tick_peers();
     void exchange();

@@ -1,4 +1,4 @@
-// The simulated agent's exchange with its peers: the same reports as adapters/host/peers.cpp, sent
+// The simulated agent's exchange with its peers: the same reports as adapters/agent/peers.cpp, sent
 // at the same times, over the network that the etcds use. A report takes time, can be cut off, and
 // is lost if the agent that it is for ends.
 #include <algorithm>

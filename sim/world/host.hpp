@@ -21,7 +21,7 @@ struct Pod {
     bool held = false;  // its node is away, so the pod is not started
     bool ran = false;   // its container is restarted: this is not a new pod
     // The pod was deleted by force and its process still lives. The lock beside the volume
-    // (adapters/local, FileLock) keeps the next pod of that name from doing anything.
+    // (adapters/places/machine, FileLock) keeps the next pod of that name from doing anything.
     bool shadowed = false;
 };
 

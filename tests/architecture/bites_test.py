@@ -65,7 +65,7 @@ class Includes(unittest.TestCase):
     def test_quorate_does_not_hold_the_simulator(self):
         for header in ("sim/run/run.hpp", "tools/simulator/swarm.hpp", "tools/xv/real.hpp"):
             self.assertIn("may not include",
-                          self.said("tools/quorate/kubectl/a.cpp", f'#include "{header}"\n'))
+                          self.said("tools/quorate/kubernetes/a.cpp", f'#include "{header}"\n'))
 
     def test_an_adapter_does_not_know_another(self):
         self.assertIn("may not include", self.said("adapters/disk/a.cpp",
@@ -82,8 +82,8 @@ class Includes(unittest.TestCase):
             ("adapters/disk/a.cpp", "#include <grpcpp/grpcpp.h>"),
             ("adapters/journal/journal.hpp", "#include <rocksdb/db.h>"),
             ("adapters/journal/export.hpp", '#include "adapters/journal/store.hpp"'),
-            ("adapters/host/agent.cpp", "#include <spdlog/spdlog.h>"),
-            ("adapters/host/agent.cpp", "#include <boost/asio/post.hpp>"),
+            ("adapters/agent/agent.cpp", "#include <spdlog/spdlog.h>"),
+            ("adapters/agent/agent.cpp", "#include <boost/asio/post.hpp>"),
         ]:
             self.assertIn("but", self.said(path, line + "\n"), path)
 
@@ -324,10 +324,10 @@ class Excerpts(unittest.TestCase):
 class Parsers(unittest.TestCase):
     def test_a_parser_without_limits_is_found(self):
         for call in ("Json::parse(text)", "nlohmann::ordered_json::parse(text)", "YAML::LoadFile(name)"):
-            self.assertTrue(list(parsers.problems_in("adapters/kube/a.cpp", call)), call)
+            self.assertTrue(list(parsers.problems_in("adapters/places/pod/a.cpp", call)), call)
 
     def test_the_readers_pass(self):
-        self.assertFalse(list(parsers.problems_in("adapters/kube/a.cpp", "parse_json(text)")))
+        self.assertFalse(list(parsers.problems_in("adapters/places/pod/a.cpp", "parse_json(text)")))
         self.assertFalse(list(parsers.problems_in("adapters/base/json_reader.hpp", "json::parse(text)")))
 
 

@@ -5,7 +5,7 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
-#include "adapters/store/remote.hpp"
+#include "adapters/object_store/remote.hpp"
 #include "tests/e2e/support/cluster.hpp"
 
 namespace quorate::e2e {

@@ -10,7 +10,7 @@ e2e_support = static_library('e2e_support',
   'support/writer.cpp',
   'support/migration.cpp',
   include_directories: root, override_options: together,
-  link_with: [adapters_etcd, adapters_local, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_databases, test_kine, test_process, xv_lib],
+  link_with: [adapters_etcd, adapters_machine, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_databases, test_kine, test_process, xv_lib],
   dependencies: [gtest, json, threads])
 
 e2e_tests = executable('e2e',
@@ -41,7 +41,7 @@ e2e_tests = executable('e2e',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
-  link_with: [e2e_support, adapters_host, adapters_sql],
+  link_with: [e2e_support, adapters_agent, adapters_sql],
   dependencies: [gtest_main_optimized, json, threads])
 
 # Every case on every supported etcd: Debian's own, the newest of each line, and the releases below the membership
@@ -62,7 +62,7 @@ endforeach
 
 # Some keys return into a running cluster. The long cases need Kubernetes, or wait for a backup in vain.
 partial_restore_tests = executable('partial_restore', 'partial_restore_test.cpp',
-  include_directories: root, link_with: [e2e_support, adapters_host],
+  include_directories: root, link_with: [e2e_support, adapters_agent],
   dependencies: [gtest_main_optimized, json, threads])
 foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Long*'}
   test('e2e-' + name, partial_restore_tests,
@@ -94,7 +94,7 @@ test('e2e-upgrade', e2e_tests,
 
 # Users, v2 keys and logs on every path by which data moves.
 whole_data = executable('whole_data', 'whole_data_test.cpp',
-  include_directories: root, link_with: [e2e_support, adapters_host], dependencies: [gtest_main_optimized, json, threads])
+  include_directories: root, link_with: [e2e_support, adapters_agent], dependencies: [gtest_main_optimized, json, threads])
 foreach release : ['3.4', '3.5', '3.6', '3.7']
   test('e2e-whole-data-' + release, whole_data,
     suite: release == '3.6' ? ['e2e'] : ['e2e', 'long'],
@@ -115,7 +115,7 @@ test('e2e-backup-run-long', backup_run_tests, suite: ['e2e', 'long'], args: '--g
 salvage_tests = executable('salvage', 'salvage_test.cpp', '../contract/disk/files.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_E2E_SUPPORT="' + meson.current_source_dir() + '/support"',
-  link_with: [e2e_support, adapters_host], dependencies: [gtest_main, gmock, json, threads])
+  link_with: [e2e_support, adapters_agent], dependencies: [gtest_main, gmock, json, threads])
 foreach release : ['3.4', '3.5', '3.6', '3.7']
   test('e2e-salvage-all-' + release, salvage_tests,
     suite: ['e2e', 'long'],

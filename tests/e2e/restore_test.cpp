@@ -8,7 +8,7 @@
 #include <random>
 #include <thread>
 
-#include "adapters/local/desired.hpp"
+#include "adapters/places/machine/desired.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/disk/bbolt.hpp"
-#include "adapters/host/private_etcd.hpp"
 #include "adapters/revisions/record.hpp"
+#include "adapters/seed/private_etcd.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 #include "tests/support/mount.hpp"
 

@@ -6,9 +6,9 @@
 
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/object_store/packing.hpp"
 #include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/tail.hpp"
-#include "adapters/store/packing.hpp"
 
 namespace {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "adapters/base/json_reader.hpp"
-#include "adapters/kube/pki.hpp"
-#include "adapters/kube/store.hpp"
+#include "adapters/places/pod/pki.hpp"
+#include "adapters/places/pod/store.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     const auto object = quorate::parse_json({reinterpret_cast<const char*>(bytes), size});

@@ -8,11 +8,11 @@ foreach name, libraries : {
   'database': [adapters_disk],
   'journal_export': [adapters_journal],
   'journal_record': [replay_lib],
-  'kubernetes_object': [adapters_kube],
+  'kubernetes_object': [adapters_pod],
   'log': [adapters_disk],
   'report': [adapters_peer],
-  'signed_record': [adapters_local],
-  's3_answer': [adapters_store],
+  'signed_record': [adapters_machine],
+  's3_answer': [adapters_object_store],
 }
   executable('fuzz_' + name, name + '.cpp', include_directories: root, link_with: libraries, link_args: fuzzer,
     dependencies: [json, openssl, threads])

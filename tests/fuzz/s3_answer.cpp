@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "adapters/store/s3_error.hpp"
+#include "adapters/object_store/s3_error.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     const quorate::http::Response answer{400, {reinterpret_cast<const char*>(bytes), size}, {}};

@@ -12,13 +12,13 @@
 #include <string>
 #include <vector>
 
+#include "adapters/config/settings.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/disk/identity.hpp"
 #include "adapters/disk/snap.hpp"
 #include "adapters/disk/wal.hpp"
-#include "adapters/host/settings.hpp"
-#include "adapters/local/desired.hpp"
+#include "adapters/places/machine/desired.hpp"
 #include "core/base/limits.hpp"
 #include "tests/contract/disk/files.hpp"
 #include "tests/property/law.hpp"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/store/object_store.hpp"
+#include "adapters/object_store/object_store.hpp"
 
 namespace quorate::test {
 

@@ -4,7 +4,7 @@ test('wire_frame', executable('wire_frame_test', 'wire_frame_test.cpp',
 
 # The pure core: decision tables, planners, folding, and every rule of every lifecycle.
 test('core', executable('core_test',
-  'core_alarm_test.cpp', 'core_backup_test.cpp', 'core_authority_test.cpp', 'core_cluster_test.cpp', 'core_doubts_test.cpp', 'core_effects_test.cpp',
+  'core_alarm_test.cpp', 'core_backup_test.cpp', 'core_lease_test.cpp', 'core_cluster_test.cpp', 'core_doubts_test.cpp', 'core_effects_test.cpp',
   'core_engine_test.cpp', 'core_etcd_versions_test.cpp', 'core_explain_test.cpp',
   'core_fold_hashes_test.cpp', 'core_fold_record_test.cpp', 'core_fold_test.cpp',
   'core_identity_test.cpp', 'core_intent_test.cpp', 'core_looking_test.cpp', 'core_member_test.cpp',

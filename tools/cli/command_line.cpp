@@ -4,7 +4,7 @@
 #include <iostream>
 #include <optional>
 
-#include "adapters/host/settings.hpp"
+#include "adapters/config/settings.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/printable.hpp"
 

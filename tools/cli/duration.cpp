@@ -1,6 +1,6 @@
 #include "tools/cli/duration.hpp"
 
-#include "adapters/host/settings.hpp"
+#include "adapters/config/settings.hpp"
 #include "tools/cli/exit.hpp"
 
 namespace quorate::cli {

@@ -2,7 +2,7 @@
 // happened would find none, or an older one, so it first waits for the backup.
 #pragma once
 
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restored_volume.hpp"
 
 namespace quorate::cli {

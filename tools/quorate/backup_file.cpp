@@ -8,7 +8,7 @@
 #include "adapters/etcd/snapshot_file.hpp"
 #include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/trailer.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 namespace {

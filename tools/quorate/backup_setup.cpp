@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/object_store/check.hpp"
+#include "adapters/object_store/program_filter.hpp"
 #include "adapters/revisions/schedule.hpp"
 #include "adapters/revisions/snapshot.hpp"
-#include "adapters/store/check.hpp"
-#include "adapters/store/program_filter.hpp"
 #include "tools/quorate/drill.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/prune.hpp"

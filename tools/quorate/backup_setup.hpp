@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "adapters/host/backup_settings.hpp"
-#include "adapters/host/settings.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/config/backup_settings.hpp"
+#include "adapters/config/settings.hpp"
+#include "adapters/places/machine/layout.hpp"
 
 namespace quorate::cli {
 

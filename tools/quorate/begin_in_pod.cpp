@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
-#include "adapters/host/quota.hpp"
+#include "adapters/config/quota.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"

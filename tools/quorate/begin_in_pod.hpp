@@ -11,9 +11,9 @@
 #include <memory>
 #include <optional>
 
+#include "adapters/agent/agent.hpp"
+#include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
-#include "adapters/base/store.hpp"
-#include "adapters/host/agent.hpp"
 #include "tools/quorate/restored_volume.hpp"
 
 namespace quorate::cli {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "tools/cli/ports.hpp"
 #include "tools/quorate/setup.hpp"
 

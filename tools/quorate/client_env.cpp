@@ -8,8 +8,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/config/paths.hpp"
 #include "adapters/disk/volume.hpp"
-#include "adapters/host/places.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::cli {

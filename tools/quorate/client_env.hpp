@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {

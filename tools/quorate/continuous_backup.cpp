@@ -8,8 +8,8 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/agents.hpp"
 #include "tools/quorate/prune.hpp"
+#include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -17,8 +17,8 @@
 #include "adapters/revisions/tail_writer.hpp"
 #include "core/engine/backup_run.hpp"
 #include "tools/quorate/drill.hpp"
-#include "tools/quorate/follow_report.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/print/follow_report.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 

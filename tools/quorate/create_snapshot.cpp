@@ -8,9 +8,9 @@
 #include "adapters/revisions/manifest.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/output.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/print/render.hpp"
 #include "tools/quorate/prune.hpp"
-#include "tools/quorate/render.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tools/cli/command_line.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 

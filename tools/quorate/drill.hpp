@@ -9,10 +9,10 @@
 #include <string>
 
 #include "adapters/base/loop.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/revisions/schedule.hpp"
 #include "adapters/revisions/snapshot.hpp"
-#include "adapters/store/object_store.hpp"
 #include "core/model/backup_run.hpp"
 
 namespace quorate::cli {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/restored_volume.hpp"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "tools/cli/exit.hpp"
 
 namespace quorate::cli {
@@ -39,7 +39,7 @@ local::Layout home_at(const std::string& dir);
 // " --dir D", to end a command that a person is to type.
 std::string in_dir(const local::Layout& layout);
 
-// Whether a process holds this lock file (adapters/local/file_lock.hpp).
+// Whether a process holds this lock file (adapters/places/machine/file_lock.hpp).
 bool is_held(const std::filesystem::path& lock);
 
 // Of this process, for a child that needs the credentials of a store.

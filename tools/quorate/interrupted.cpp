@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "adapters/local/desired.hpp"
-#include "adapters/local/record.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "adapters/places/machine/record.hpp"
 #include "core/base/names.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/from_snapshot.hpp"

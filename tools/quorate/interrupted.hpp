@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 
 namespace quorate::cli {
 

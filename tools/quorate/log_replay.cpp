@@ -7,13 +7,13 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/config/paths.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/disk/wal_commit.hpp"
-#include "adapters/host/places.hpp"
-#include "adapters/host/private_etcd.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
+#include "adapters/seed/private_etcd.hpp"
 
 namespace quorate::cli {
 namespace {

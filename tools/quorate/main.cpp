@@ -4,9 +4,9 @@
 
 #include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
-#include "tools/quorate/kubectl/plugin.hpp"
+#include "tools/quorate/kubernetes/plugin.hpp"
 #include "tools/quorate/umask.hpp"
-#include "tools/quorate/verbs.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace {
 

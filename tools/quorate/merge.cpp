@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "adapters/host/findings.hpp"
+#include "adapters/status/findings.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate::cli {

@@ -29,7 +29,7 @@ struct Known {
 // replica's agent does not answer. nullopt: no replica holds it, as far as the agents know.
 std::optional<Ordinal> authority_in(const std::vector<nlohmann::json>& answers);
 
-// `answers`: the Status of every agent that answered (adapters/host/status.hpp).
+// `answers`: the Status of every agent that answered (adapters/status/status.hpp).
 nlohmann::json merge(const Known& known, const std::vector<nlohmann::json>& answers);
 
 // For one of a status's members. Without TLS, the authentication of etcd 3.6 denies the agent even

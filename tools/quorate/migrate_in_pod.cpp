@@ -12,7 +12,7 @@
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/migration_source.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
 namespace {

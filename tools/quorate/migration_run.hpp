@@ -2,11 +2,11 @@
 // core/lifecycles/migration.cpp give, on the real source and the cluster of a directory.
 #pragma once
 
-#include "adapters/local/layout.hpp"
 #include "adapters/migration/source.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/member.hpp"
 #include "tools/quorate/migration_state.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 

@@ -12,7 +12,7 @@
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/sql/connection.hpp"
 #include "tools/quorate/give_up.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/stopped_etcd.hpp"
 

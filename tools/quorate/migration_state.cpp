@@ -4,7 +4,7 @@
 
 #include "adapters/base/files.hpp"
 #include "core/base/names.hpp"
-#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
 namespace {

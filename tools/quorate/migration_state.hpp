@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
 #include "adapters/migration/source.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/ids.hpp"
 #include "core/engine/migration.hpp"
 

@@ -16,7 +16,7 @@
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
 namespace {

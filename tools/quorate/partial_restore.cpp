@@ -13,11 +13,11 @@
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/agents.hpp"
 #include "tools/quorate/await_backup.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/json_text.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore_preview.hpp"
 
 namespace quorate::cli {

@@ -10,7 +10,7 @@
 #include "core/rules/partial_restore.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore_plan.hpp"
 
 namespace quorate::cli {

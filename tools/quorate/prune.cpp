@@ -8,7 +8,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
 namespace {

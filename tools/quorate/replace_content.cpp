@@ -2,10 +2,10 @@
 
 #include <iostream>
 
-#include "adapters/local/desired.hpp"
-#include "tools/quorate/await.hpp"
+#include "adapters/places/machine/desired.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/supervisor.hpp"
 
 namespace quorate::cli {

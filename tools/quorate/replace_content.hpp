@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/restored_volume.hpp"

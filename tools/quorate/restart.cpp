@@ -9,11 +9,11 @@
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/host/settings.hpp"
+#include "adapters/config/settings.hpp"
 #include "adapters/process/pid_file.hpp"
-#include "tools/quorate/agents.hpp"
-#include "tools/quorate/await.hpp"
 #include "tools/quorate/merge.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
 

@@ -6,7 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/revisions/manifest.hpp"
-#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
 namespace {

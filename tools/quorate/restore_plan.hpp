@@ -5,7 +5,7 @@
 #include <string>
 
 #include "adapters/base/result.hpp"
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/ids.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 

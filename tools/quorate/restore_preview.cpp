@@ -7,10 +7,10 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "tools/quorate/agents.hpp"
 #include "tools/quorate/from_snapshot.hpp"
-#include "tools/quorate/render.hpp"
-#include "tools/quorate/restore_changes.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/restore_changes.hpp"
+#include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "adapters/revisions/content.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore_plan.hpp"
 
 namespace quorate::cli {

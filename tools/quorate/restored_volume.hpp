@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
-#include "adapters/base/store.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/revisions/tail.hpp"
 #include "core/model/policy.hpp"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restored_volume.hpp"
-#include "tools/quorate/target.hpp"
 
 namespace quorate::cli {
 

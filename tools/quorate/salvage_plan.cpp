@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/sha256.hpp"
-#include "adapters/host/findings.hpp"
+#include "adapters/status/findings.hpp"
 #include "core/rules/readiness.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
 namespace {

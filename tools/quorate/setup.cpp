@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "tools/quorate/json_text.hpp"
+#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
 namespace {

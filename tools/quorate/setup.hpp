@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "adapters/base/result.hpp"
-#include "adapters/host/settings.hpp"
+#include "adapters/config/settings.hpp"
 
 namespace quorate::cli {
 

@@ -13,7 +13,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/content.hpp"
-#include "tools/quorate/member.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 namespace {

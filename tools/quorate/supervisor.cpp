@@ -19,14 +19,14 @@
 
 #include "adapters/api/client.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/local/desired.hpp"
-#include "adapters/local/record.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "adapters/places/machine/record.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/cli/own_program.hpp"
-#include "tools/quorate/agents.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
 namespace {

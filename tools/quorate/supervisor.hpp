@@ -24,7 +24,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/limits.hpp"
 #include "core/model/policy.hpp"
 #include "tools/quorate/setup.hpp"

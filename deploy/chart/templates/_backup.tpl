@@ -73,7 +73,7 @@ release: {{ .Release.Name }}
 {{- end }}
 {{- end }}
 
-{{- /* What the agents read as backup.json (adapters/host/backup_settings.hpp). */}}
+{{- /* What the agents read as backup.json (adapters/config/backup_settings.hpp). */}}
 {{- define "quorate.backupSettings" -}}
 {{- $backup := include "quorate.backup" . | fromYaml }}
 {{- $settings := dict "enabled" false }}

@@ -2,7 +2,7 @@
 verbs_test = executable('verbs_test', 'bad_input_test.cpp', 'certificates_test.cpp', 'pod_test.cpp', 'sim_verbs_test.cpp',
   '../../e2e/support/ports.cpp',
   include_directories: root, override_options: together,
-  link_with: [adapters_local, adapters_pki, test_process], dependencies: [gtest_main, gmock, threads])
+  link_with: [adapters_machine, adapters_pki, test_process], dependencies: [gtest_main, gmock, threads])
 foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
   test(name, verbs_test,
     args: '--gtest_filter=' + cases,
@@ -14,5 +14,5 @@ endforeach
 test('migrate_in_pod', executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', 'stopped_etcd_test.cpp',
   'ordered_restore_test.cpp',
   include_directories: root, override_options: together,
-  link_with: [quorate_cli, adapters_local, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads]),
+  link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads]),
   suite: 'contract', timeout: 600)

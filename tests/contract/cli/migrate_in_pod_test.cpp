@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/local/store.hpp"
+#include "adapters/places/machine/store.hpp"
 #include "adapters/revisions/content.hpp"
 #include "tests/e2e/support/writer.hpp"
 #include "tests/support/etcd.hpp"

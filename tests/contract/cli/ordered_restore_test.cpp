@@ -7,7 +7,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/local/store.hpp"
+#include "adapters/places/machine/store.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "adapters/host/journaling.hpp"
+#include "adapters/agent/journaling.hpp"
 #include "core/step.hpp"
 #include "core/wire/decision.hpp"
 #include "core/wire/digest.hpp"

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "adapters/host/journaling.hpp"
+#include "adapters/agent/journaling.hpp"
 #include "adapters/journal/export.hpp"
 #include "core/step.hpp"
 #include "core/wire/digest.hpp"

@@ -1,5 +1,5 @@
 // The Kubernetes API as the agent uses it, against a real API server.
-#include "adapters/kube/client.hpp"
+#include "adapters/places/pod/client.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,9 +11,9 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/kube/pki.hpp"
-#include "adapters/kube/store.hpp"
-#include "adapters/kube/watch.hpp"
+#include "adapters/places/pod/pki.hpp"
+#include "adapters/places/pod/store.hpp"
+#include "adapters/places/pod/watch.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
 namespace quorate::kube {

@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "adapters/kube/pki.hpp"
+#include "adapters/places/pod/pki.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
 namespace quorate::kube {

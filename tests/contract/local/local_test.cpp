@@ -12,13 +12,13 @@
 #include <thread>
 
 #include "adapters/base/files.hpp"
-#include "adapters/local/desired.hpp"
-#include "adapters/local/file_lock.hpp"
-#include "adapters/local/layout.hpp"
-#include "adapters/local/lease.hpp"
-#include "adapters/local/record.hpp"
-#include "adapters/local/seal.hpp"
-#include "adapters/local/sockets.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/places/machine/layout.hpp"
+#include "adapters/places/machine/lease.hpp"
+#include "adapters/places/machine/record.hpp"
+#include "adapters/places/machine/seal.hpp"
+#include "adapters/places/machine/sockets.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 

@@ -1,2 +1,2 @@
 test('local', executable('local_test', 'local_test.cpp',
-  include_directories: root, link_with: [adapters_local, test_process], dependencies: gtest_main), suite: 'contract')
+  include_directories: root, link_with: [adapters_machine, test_process], dependencies: gtest_main), suite: 'contract')

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/store/check.hpp"
-#include "adapters/store/object_store.hpp"
+#include "adapters/object_store/check.hpp"
+#include "adapters/object_store/object_store.hpp"
 #include "tests/contract/revisions/objects.hpp"
 #include "tests/support/temp_dir.hpp"
 

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/store/object_store.hpp"
 #include "tests/contract/object_stores/fixture.hpp"
 #include "tests/contract/object_stores/scripted_server.hpp"
 #include "tests/support/free_port.hpp"

@@ -1,5 +1,5 @@
 // S3 servers that refuse, fail, redirect or lie, and what the check says about each permission.
-#include "adapters/store/s3_error.hpp"
+#include "adapters/object_store/s3_error.hpp"
 #include "tests/contract/object_stores/scripted_s3.hpp"
 
 namespace quorate::store {

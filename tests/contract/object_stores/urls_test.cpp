@@ -1,6 +1,6 @@
 // Which URLs are accepted, what is printed of them, and where a server may send a client.
 #include "adapters/base/url.hpp"
-#include "adapters/store/origin.hpp"
+#include "adapters/object_store/origin.hpp"
 #include "tests/contract/object_stores/fixture.hpp"
 
 namespace quorate::store {

@@ -1,7 +1,7 @@
 // Bytes that go through another program.
 #include <gtest/gtest.h>
 
-#include "adapters/store/program_filter.hpp"
+#include "adapters/object_store/program_filter.hpp"
 
 namespace quorate::store {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "adapters/store/object_store.hpp"
+#include "adapters/object_store/object_store.hpp"
 
 namespace quorate::store {
 

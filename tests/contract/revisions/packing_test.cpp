@@ -1,5 +1,5 @@
 // Compressed snapshots: every byte comes back, and a damaged or cut one is refused.
-#include "adapters/store/packing.hpp"
+#include "adapters/object_store/packing.hpp"
 
 #include <gtest/gtest.h>
 

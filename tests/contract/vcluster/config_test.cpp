@@ -1,6 +1,6 @@
 // How vcluster.yaml is read: which parts count, which are ignored, and the messages that refuse the
 // rest. An error is one line with FILE:LINE, PATH: VALUE, and what to write instead.
-#include "adapters/vcluster/config.hpp"
+#include "adapters/config/vcluster/config.hpp"
 
 #include <gtest/gtest.h>
 #include <yaml-cpp/yaml.h>
@@ -13,9 +13,9 @@
 #include <random>
 #include <set>
 
-#include "adapters/vcluster/document.hpp"
-#include "adapters/vcluster/former.hpp"
-#include "adapters/vcluster/schema.hpp"
+#include "adapters/config/vcluster/document.hpp"
+#include "adapters/config/vcluster/former.hpp"
+#include "adapters/config/vcluster/schema.hpp"
 #include "core/base/limits.hpp"
 #include "tests/support/text_of.hpp"
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <random>
 
-#include "adapters/host/private_etcd.hpp"
+#include "adapters/seed/private_etcd.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 #include "tests/support/ballast.hpp"
 #include "tests/support/mount.hpp"

@@ -2,7 +2,7 @@
 hostile_tests = executable('hostile', 'certificates_test.cpp', 'copies_test.cpp', 'network_test.cpp', 'record_test.cpp', 'reports_test.cpp',
   'full_disk_test.cpp', 'storage_test.cpp', 'migration_test.cpp',
   'health_test.cpp',
-  include_directories: root, override_options: together, link_with: [e2e_support, adapters_host, adapters_pki],
+  include_directories: root, override_options: together, link_with: [e2e_support, adapters_agent, adapters_pki],
   dependencies: [gtest_main_optimized, json, threads])
 
 # Two tests run in parallel, and each case belongs to one of them.

@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "adapters/local/layout.hpp"
+#include "adapters/places/machine/layout.hpp"
 #include "core/base/limits.hpp"
 #include "tests/support/free_port.hpp"
 

@@ -7,9 +7,9 @@
 #include <stdexcept>
 #include <utility>
 
-#include "adapters/kube/pki.hpp"
-#include "adapters/kube/store.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/pod/pki.hpp"
+#include "adapters/places/pod/store.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::kube_e2e {

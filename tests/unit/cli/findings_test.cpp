@@ -1,17 +1,17 @@
 // From the states of agents to the text that a person reads.
-#include "adapters/host/findings.hpp"
+#include "adapters/status/findings.hpp"
 
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "adapters/host/status.hpp"
+#include "adapters/status/status.hpp"
 #include "core/rules/readiness.hpp"
 #include "tests/support/parked_cases.hpp"
-#include "tools/quorate/await.hpp"
 #include "tools/quorate/merge.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
 namespace {

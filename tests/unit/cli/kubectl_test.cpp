@@ -1,11 +1,11 @@
 // What kubectl quorate prints from the answers of kubectl, the API server and the agents.
 #include <gtest/gtest.h>
 
-#include "tools/quorate/kubectl/picture.hpp"
-#include "tools/quorate/kubectl/plugin.hpp"
-#include "tools/quorate/kubectl/policy.hpp"
-#include "tools/quorate/kubectl/roster.hpp"
-#include "tools/quorate/kubectl/words.hpp"
+#include "tools/quorate/kubernetes/picture.hpp"
+#include "tools/quorate/kubernetes/plugin.hpp"
+#include "tools/quorate/kubernetes/policy.hpp"
+#include "tools/quorate/kubernetes/roster.hpp"
+#include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

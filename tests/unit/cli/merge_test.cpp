@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/quorate/agents.hpp"
-#include "tools/quorate/await.hpp"
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
 namespace {

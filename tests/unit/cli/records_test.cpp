@@ -1,5 +1,5 @@
 // Which decisions `quorate explain` shows.
-#include "tools/quorate/records.hpp"
+#include "tools/quorate/print/records.hpp"
 
 #include <gmock/gmock.h>
 

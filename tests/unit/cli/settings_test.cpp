@@ -1,12 +1,12 @@
 // The keys of --set and quorate.yaml.
-#include "adapters/host/settings.hpp"
+#include "adapters/config/settings.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <fstream>
 
-#include "adapters/host/etcd_arguments.hpp"
+#include "adapters/config/etcd_arguments.hpp"
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"
 #include "tools/quorate/setup.hpp"

@@ -1,12 +1,12 @@
 // The status of one agent, made from the core's state.
-#include "adapters/host/status.hpp"
+#include "adapters/status/status.hpp"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
-#include "tools/quorate/render.hpp"
+#include "tools/quorate/print/render.hpp"
 
 namespace quorate::host {
 namespace {

@@ -1,0 +1,270 @@
+#include "adapters/agent/backup.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/http/client.hpp"
+#include "adapters/pki/signing_key.hpp"
+
+namespace quorate::host {
+namespace {
+
+constexpr Span secrets_period = minutes(1);  // as often as a kubelet updates a mounted Secret
+constexpr Span secrets_period_in_trouble = seconds(5);
+constexpr Span backup_pod_deadline = seconds(2);
+// A program that exits again within this time has not recovered in between.
+constexpr Span backup_crash_window = seconds(3);
+
+std::string where_and_what(const Failure& failure) { return failure.where + ": " + failure.what; }
+
+std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSettings& settings) {
+    std::vector<std::string> words{"snapshot", "follow", settings.store, "--report", spec.report};
+    words.insert(words.end(), spec.program.arguments.begin(), spec.program.arguments.end());
+    const auto add = [&words](const char* option, const std::string& value) {
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    };
+    if (!settings.continuous) words.emplace_back("--snapshots-only");
+    add("--schedule", settings.schedule);
+    add("--keep", settings.keep);
+    add("--drill", settings.drill);
+    if (!settings.drill.empty()) add("--etcd", spec.etcd);
+    for (const std::string& key : settings.encrypt_to)
+        add("--encrypt-to", key);
+    return words;
+}
+
+// A key that the agent has inherited for another store must not mix with the backup's own.
+std::vector<std::string> follow_environment(const BackupSpec& spec, const Variables& variables) {
+    const bool has_own_key = variables.contains("QUORATE_STORE_SECRETS_DIR");
+    std::vector<std::string> all = spec.program.environment;
+    std::erase_if(all, [&](const std::string& assignment) {
+        const std::string name = assignment.substr(0, assignment.find('='));
+        return variables.contains(name) || (has_own_key && is_part_of_key(name));
+    });
+    for (const auto& [name, value] : variables)
+        all.push_back(name + "=" + value);
+    return all;
+}
+
+}  // namespace
+
+// What a worker is to look at. It is a copy, because the worker must not touch the Backup.
+struct Backup::Request {
+    std::optional<BackupSettings> settings;
+    bool is_responsible = false;
+    bool is_stopped = false;  // the program; its report is then that of an earlier run
+    bool fetches_secrets = false;
+    bool reads_signing_key = false;
+};
+
+struct Backup::Reading {
+    Result<std::optional<BackupSettings>> settings = std::optional<BackupSettings>();
+    std::optional<Result<void>> secrets = {};  // nullopt: they were not fetched this time
+    Result<Variables> variables = Variables();
+    Result<std::string> report = std::string();
+    std::string signing_key = {};
+};
+
+Backup::Backup(Loop& loop, Tasks& tasks, BackupSpec spec, LogLine log_line)
+    : tasks_(tasks),
+      spec_(std::move(spec)),
+      log_line_(std::move(log_line)),
+      program_(loop, spec_.program, SideProgram::Hooks{log_line_, [] {}}) {}
+
+void Backup::run(bool wanted) {
+    wanted_ = wanted;
+    if (wanted)
+        refresh();
+    else
+        stop();
+}
+
+void Backup::leave(std::function<void()> then) {
+    wanted_ = false;
+    program_.leave(std::move(then));
+}
+
+void Backup::refresh() {
+    // A volume that hangs must not take more than one of the workers.
+    if (std::exchange(is_reading_, true)) return;
+    const bool in_trouble = !has_secrets_ || failing_since_.has_value();
+    const Span period = in_trouble ? secrets_period_in_trouble : secrets_period;
+    const bool is_due = !fetched_at_ || clock::since_boot() >= *fetched_at_ + period;
+    const Request request{settings_, is_responsible(), phase_ == ProgramPhase::stopped, is_due,
+                          is_due || signing_key_.empty()};
+    tasks_.run([this, request] {
+        return std::function<void()>(
+            [this, request, reading = read(spec_, request)] { take(request, reading); });
+    });
+}
+
+Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
+    Reading reading{.settings = read_backup_settings(spec.settings)};
+    if (!request.settings || !request.settings->enabled) return reading;
+    const BackupSettings& settings = *request.settings;
+    if (request.fetches_secrets)
+        reading.secrets = spec.fetch_secrets ? spec.fetch_secrets(settings) : Result<void>();
+    if (request.reads_signing_key)
+        reading.signing_key = pki::public_signing_key(spec.signing_key).value_or("");
+    if (!request.is_responsible) return reading;
+    if (!settings.pod.empty() && !spec.is_backup_pod) {
+        reading.report =
+            http::get({settings.pod, backup_pod_port, backup_pod_page}, backup_pod_deadline);
+        return reading;
+    }
+    reading.variables = store_variables(settings, spec.credentials);
+    std::error_code ignored;  // the program replaces the file when it starts
+    if (request.is_stopped) std::filesystem::remove(spec.report, ignored);
+    reading.report = read_file(spec.report).value_or(std::nullopt).value_or("");
+    return reading;
+}
+
+void Backup::take(const Request& request, const Reading& reading) {
+    is_reading_ = false;
+    // A file that is damaged or has vanished does not turn a backup off.
+    settings_trouble_.clear();
+    if (!reading.settings)
+        settings_trouble_ = where_and_what(reading.settings.error());
+    else if (!*reading.settings && settings_ && settings_->enabled)
+        settings_trouble_ = spec_.settings.string() + ": is missing";
+    else if (const auto read = reading.settings->value_or(BackupSettings()); read != settings_) {
+        if (settings_)
+            log_line_(log::Level::info,
+                      read.enabled ? "backup: new settings, to " + read.store : "backup: off");
+        settings_ = read;
+        has_secrets_ = false;
+        secrets_trouble_.clear();
+        fetched_at_.reset();
+        stop();
+        return refresh();
+    }
+    if (!reading.signing_key.empty()) signing_key_ = reading.signing_key;
+    if (reading.secrets) {
+        fetched_at_ = clock::since_boot();
+        has_secrets_ = has_secrets_ || reading.secrets->has_value();
+        const std::string trouble =
+            *reading.secrets ? "" : where_and_what(reading.secrets->error());
+        if (std::exchange(secrets_trouble_, trouble) != trouble && !trouble.empty())
+            log_line_(log::Level::warning, "backup: " + trouble);
+    }
+    if (!is_responsible()) return;
+    if (!request.is_responsible) return refresh();
+    if (!responsible_since_) responsible_since_ = clock::since_boot();
+    if (!has_secrets_ && !runs_elsewhere())
+        return note_progress(with_trouble({}, secrets_trouble_));
+    if (!reading.report)
+        return note_progress(
+            with_trouble(progress_, "the backup's pod does not answer",
+                         "find out why the pod does not run, or what blocks its port " +
+                             std::to_string(backup_pod_port)));
+    if (runs_elsewhere()) return note_progress(parse_backup_progress(*reading.report));
+    if (phase_ == ProgramPhase::started) {
+        if (reading.variables && *reading.variables != variables_) return stop();
+        return note_progress(parse_backup_progress(*reading.report));
+    }
+    if (!reading.variables)
+        return note_progress(with_trouble({}, where_and_what(reading.variables.error())));
+    if (!request.is_stopped) return;
+    variables_ = *reading.variables;
+    start();
+}
+
+void Backup::start() {
+    phase_ = ProgramPhase::started;
+    exits_seen_ = program_.exits();
+    exited_at_.reset();
+    note_progress({});
+    program_.set_command(follow_arguments(spec_, *settings_),
+                         follow_environment(spec_, variables_));
+    program_.etcd_is(EtcdUse::usable);
+}
+
+void Backup::stop() {
+    progress_ = {};
+    responsible_since_.reset();
+    failing_since_.reset();
+    if (phase_ != ProgramPhase::started) return;
+    phase_ = ProgramPhase::stopping;
+    program_.stop([this] { phase_ = ProgramPhase::stopped; });
+}
+
+void Backup::note_progress(BackupProgress progress) {
+    const Instant now = clock::since_boot();
+    if (phase_ == ProgramPhase::started) {
+        if (std::exchange(exits_seen_, program_.exits()) != program_.exits() || !program_.running())
+            exited_at_ = now;
+        if (exited_at_ && now < *exited_at_ + backup_crash_window && progress.trouble.empty() &&
+            program_.exits() > 0)
+            progress = with_trouble(progress, "the backup program: " + program_.report().last_exit);
+    }
+    progress_ = std::move(progress);
+    if (progress_.trouble.empty())
+        failing_since_.reset();
+    else if (!failing_since_)
+        failing_since_ = now;
+}
+
+BackupReport Backup::report() const {
+    BackupReport report{.known = settings_.has_value()};
+    if (wanted_ && !settings_trouble_.empty())
+        report.problem = Finding{
+            .replica = std::nullopt,
+            .since = {},
+            .what = "the backup's settings cannot be read: " + settings_trouble_,
+            .doing = is_responsible() ? "goes on with the earlier settings" : "makes no backup",
+            .step = "give the settings again: " + spec_.how_to_change};
+    if (!settings_ || !settings_->enabled) return report;
+    report.store = settings_->store;
+    report.continuous = settings_->continuous;
+    report.encrypted = is_encrypted(*settings_);
+    report.signing_key = signing_key_;
+    report.running = wanted_;
+    if (!wanted_) return report;
+    const Instant now = clock::since_boot();
+    const BackupFacts facts{
+        .continuous = settings_->continuous,
+        .running_for = now - responsible_since_.value_or(now),
+        .failing_for = failing_since_ ? std::optional(now - *failing_since_) : std::nullopt,
+        .drill_failed = !progress_.drill_trouble.empty(),
+        .now = clock::wall(),
+        .stored_until = progress_.stored_until,
+        .next_snapshot = progress_.next_snapshot};
+    report.progress = progress_;
+    report.health = backup_health(facts);
+    if (facts.stored_until != Instant{})
+        report.age = std::max(Span{}, facts.now - facts.stored_until);
+    if (needs_attention(report.health)) report.problem = problem_of(report.health);
+    return report;
+}
+
+Finding Backup::problem_of(BackupHealth health) const {
+    Finding problem{.topic = Topic::replica,
+                    .replica = std::nullopt,
+                    .since = progress_.stored_until,
+                    .what = "the backup to " + settings_->store,
+                    .doing = "keeps trying; until then, new writes exist only on the volumes",
+                    .step = progress_.next_step};
+    if (health == BackupHealth::drill_failed) {
+        problem.since = {};
+        problem.what += " may be unusable: " + progress_.drill_trouble;
+        problem.doing = "goes on with the backup and repeats the drill within a day";
+        problem.step = "find out why the restore failed";
+    } else if (health == BackupHealth::failing) {
+        problem.what += " fails: " + progress_.trouble;
+        if (problem.step.empty()) problem.step = "correct what this error names";
+        problem.step += "; for another store or new credentials, " + spec_.how_to_change;
+    } else {
+        problem.what +=
+            " is behind: its program reports no error, so it waits for the store or etcd";
+        problem.step = "check that the store answers, and how fast it takes uploads";
+    }
+    if (spec_.details) {
+        problem.step += "; for details";
+        problem.command = spec_.details(*settings_);
+    }
+    return problem;
+}
+
+}  // namespace quorate::host

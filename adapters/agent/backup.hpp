@@ -1,0 +1,77 @@
+// The backup as one agent sees it. Every agent reads the backup's settings again each second. The
+// agent that the core chooses (core/lifecycles/backup.cpp) runs `quorate snapshot follow` with
+// them, starts it again when they change, and judges its reports (core/rules/backup_health.hpp).
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/agent/side_program.hpp"
+#include "adapters/base/loop.hpp"
+#include "adapters/config/agent_config.hpp"
+#include "adapters/config/backup_settings.hpp"
+#include "adapters/log/log.hpp"
+#include "adapters/status/backup_report.hpp"
+
+namespace quorate::host {
+
+// The pod that BackupSettings::pod names serves its program's report here.
+inline constexpr std::uint16_t backup_pod_port = 2390;
+inline constexpr const char* backup_pod_page = "/report";
+
+class Backup {
+  public:
+    using LogLine = std::function<void(log::Level, const std::string&)>;
+
+    // To be used on the thread that runs the loop. `tasks` must be stopped before this ends.
+    Backup(Loop& loop, Tasks& tasks, BackupSpec spec, LogLine log_line);
+
+    // Whether this agent is the one that runs the backup, if there is one.
+    void run(bool wanted);
+    // Ends the program for good, and calls `then` when it has written its last changes.
+    void leave(std::function<void()> then);
+    // Reads the settings and the program's report on a worker, and acts on them later.
+    void refresh();
+    BackupReport report() const;
+
+  private:
+    struct Request;
+    struct Reading;
+    static Reading read(const BackupSpec& spec, const Request& request);
+    void take(const Request& request, const Reading& reading);
+    void start();
+    void stop();
+    void note_progress(BackupProgress progress);
+    bool is_responsible() const { return wanted_ && settings_ && settings_->enabled; }
+    bool runs_elsewhere() const { return !settings_->pod.empty() && !spec_.is_backup_pod; }
+    Finding problem_of(BackupHealth health) const;
+
+    enum class ProgramPhase { stopped, started, stopping };
+
+    Tasks& tasks_;
+    const BackupSpec spec_;
+    const LogLine log_line_;
+    SideProgram program_;
+    ProgramPhase phase_ = ProgramPhase::stopped;
+    bool wanted_ = false;
+    bool is_reading_ = false;
+    std::optional<BackupSettings> settings_;  // the last ones that could be read
+    std::string settings_trouble_;            // empty: the file could be read the last time
+    Variables variables_;                     // that the program was started with
+    std::string signing_key_;
+    bool has_secrets_ = false;     // for these settings
+    std::string secrets_trouble_;  // of the last attempt to fetch them
+    BackupProgress progress_;
+    std::uint32_t exits_seen_ = 0;
+    // The times below are since boot.
+    std::optional<Instant> fetched_at_;
+    std::optional<Instant> responsible_since_;
+    std::optional<Instant> failing_since_;
+    std::optional<Instant> exited_at_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,187 @@
+#include "adapters/agent/certificates.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/peer/signed_report.hpp"
+
+namespace quorate::host {
+namespace {
+
+// After a failure: a file that was put back is found before an hour is over.
+constexpr Span soon = minutes(1);
+// Limits the checks: another agent may refuse the same certificate at every attempt to connect.
+constexpr Span after_refusal = seconds(5);
+constexpr Span glance_period = seconds(1);
+constexpr Span jump_worth_a_check = seconds(10);
+// The same time as in the alert QuorateCertificateExpires.
+constexpr Span worth_a_warning = hours(24) * 30;
+
+std::filesystem::path certificate(const CertificatesSpec& spec, const std::string& name) {
+    return spec.dir / (name + ".crt");
+}
+
+// A certificate cannot be used without its key. Only ca.key may be missing: agents need it only to
+// sign.
+Result<pki::Validity> usable(const CertificatesSpec& spec, const std::string& name) {
+    const std::filesystem::path key = spec.dir / (name + ".key");
+    if (name != "ca" && !present(key)) return refused("is missing", key);
+    return pki::validity_of(certificate(spec, name));
+}
+
+std::vector<FileStamp> stamps_now(const CertificatesSpec& spec) {
+    std::vector<std::filesystem::path> files;
+    for (const std::string& name : spec.names)
+        files.push_back(certificate(spec, name));
+    return stamps_of(files);
+}
+
+}  // namespace
+
+CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<std::string> names,
+                                 Ordinal self) {
+    const std::string agent = "agent-" + std::to_string(self.value);
+    CertificatesSpec spec;
+    spec.dir = dir;
+    spec.names = {"ca", "peer", "client", agent};
+    spec.renew = [dir, names = std::move(names), agent, self]() -> Result<void> {
+        if (auto etcd = pki::ensure_etcd_certificates(dir, names); !etcd) return etcd;
+        return pki::ensure_certificate(dir, agent, peer::agent_name(self));
+    };
+    return spec;
+}
+
+// Another cluster's file, or one from before the authority was replaced.
+static bool authority_is_foreign(const std::filesystem::path& dir) {
+    const auto listed = pki::list(dir);
+    return listed && std::any_of(listed->begin(), listed->end(), [](const pki::Listed& one) {
+               return one.file == "peer.crt" && one.signed_by.empty();
+           });
+}
+
+Certificates::Certificates(Loop& loop, Tasks& tasks, CertificatesSpec spec, Hooks hooks)
+    : tasks_(tasks), spec_(std::move(spec)), hooks_(std::move(hooks)), timer_(loop) {}
+
+void Certificates::start() { check(); }
+
+void Certificates::check_soon() { next_at_ = std::min(next_at_, checked_at_ + after_refusal); }
+
+void Certificates::check() {
+    tasks_.run([this, spec = spec_] {
+        auto renewed = spec.renew();
+        // A file that is replaced after this point is found by the next look at the stamps.
+        auto stamped = stamps_now(spec);
+        std::map<std::string, pki::Validity> found;
+        for (const std::string& name : spec.names) {
+            const auto validity = usable(spec, name);
+            if (validity) {
+                found[name] = *validity;
+            } else if (renewed) {
+                renewed = tl::unexpected(validity.error());
+            }
+        }
+        return std::function<void()>([this, renewed = std::move(renewed), found = std::move(found),
+                                      stamped = std::move(stamped),
+                                      foreign = authority_is_foreign(spec.dir)] {
+            stamps_ = stamped;
+            authority_is_foreign_ = foreign;
+            checked(renewed, found);
+        });
+    });
+}
+
+void Certificates::checked(const Result<void>& renewed,
+                           const std::map<std::string, pki::Validity>& found) {
+    const Instant wall = clock::wall();
+    due_at_ = wall + hours(24) * 365;
+    for (const auto& [name, validity] : found) {
+        const auto before = found_.find(name);
+        if (before != found_.end() && before->second.end != validity.end)
+            hooks_.log_line(log::Level::info, "certificates: " + name + ".crt was renewed");
+        hooks_.ends(name, validity.end);
+        for (const Instant at : {validity.due, validity.end})
+            if (at > wall) due_at_ = std::min(due_at_, at);
+    }
+    found_ = found;
+    // Logs each reason once. The metrics always show when each certificate expires.
+    const std::string why = renewed ? "" : renewed.error().where + ": " + renewed.error().what;
+    if (why != complained_ && !why.empty())
+        hooks_.log_line(log::Level::error, "certificates: renewal failed: " + why);
+    complained_ = why;
+    checked_at_ = clock::since_boot();
+    next_at_ = checked_at_ + (renewed ? spec_.period : std::min(spec_.period, soon));
+    glance_later();
+}
+
+void Certificates::glance_later() {
+    timer_.set(std::min(spec_.period, glance_period), [this] { glance(); });
+}
+
+void Certificates::glance() {
+    const Span jump = jumps_.jumped();
+    const bool jumped = std::max(jump, Span{-jump.us}) > jump_worth_a_check;
+    if (jumped || clock::since_boot() >= next_at_ || clock::wall() >= due_at_) return check();
+    tasks_.run([this, spec = spec_] {
+        return std::function<void()>([this, now = stamps_now(spec)] {
+            if (now != stamps_) return check();
+            glance_later();
+        });
+    });
+}
+
+bool Certificates::etcd_is_refused() const {
+    const auto peer = found_.find("peer");
+    if (peer == found_.end()) return !complained_.empty();
+    const auto ca = found_.find("ca");
+    return peer->second.end <= clock::wall() ||
+           (ca != found_.end() && ca->second.end <= clock::wall());
+}
+
+Problem Certificates::problem() const {
+    Problem problem{.what = warning(),
+                    .doing = "the agent tries to renew the certificates every minute",
+                    .step = "fix this error, then renew the certificates",
+                    .command = {"quorate", "certificates", "rotate"},
+                    .unready = "CertificateExpired"};
+    if (const auto peer = found_.find("peer"); peer != found_.end())
+        problem.since = peer->second.end;
+    if (const auto ca = found_.find("ca"); ca != found_.end() && ca->second.end <= clock::wall()) {
+        problem.what = "certificate ca.crt expired " + utc_text(ca->second.end);
+        problem.since = ca->second.end;
+        problem.doing = "agents never replace the certificate authority automatically";
+        problem.step = "stop all replicas, replace the CA, and start the replicas again";
+        problem.command.insert(problem.command.end(), {"--authority", "--finish"});
+    }
+    return problem;
+}
+
+std::string Certificates::warning() const {
+    // etcd reads its certificate at each handshake: without the files new connections fail.
+    if (found_.size() < spec_.names.size() && !complained_.empty())
+        return "certificates cannot be read: " + complained_;
+    const auto first =
+        std::min_element(found_.begin(), found_.end(),
+                         [](const auto& a, const auto& b) { return a.second.end < b.second.end; });
+    const Instant wall = clock::wall();
+    if (authority_is_foreign_)
+        return "ca.crt did not sign the certificates in its directory; restore the correct ca.crt";
+    if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
+    const Instant end = first->second.end;
+    const bool expired = end <= wall;
+    // The others end with their authority at the latest, and no agent replaces the authority.
+    const auto authority = found_.find("ca");
+    const bool by_authority = authority != found_.end() && authority->second.end <= end;
+    const std::string what = "certificate " + (by_authority ? "ca" : first->first) + ".crt " +
+                             (expired ? "expired " : "expires ") + utc_text(end);
+    if (by_authority && expired)
+        return what +
+               "; stop all replicas, replace the CA with quorate certificates rotate --authority "
+               "--finish, and start them again";
+    if (by_authority) return what + "; replace the CA: quorate certificates rotate --authority";
+    return complained_.empty() ? what + "; it is being renewed"
+                               : what + "; renewal failed: " + complained_;
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,32 @@
+// Watches the files that agents share (desired replicas, cluster record) and reports their content
+// when either may have changed: by inotify on their directory, and by a slow regular look in case
+// an event was lost.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+
+#include "adapters/base/loop.hpp"
+#include "adapters/base/record_store.hpp"
+
+namespace quorate::host {
+
+class FileWatch final : public StoreWatch {
+  public:
+    FileWatch(Loop& loop, std::shared_ptr<Store> store, std::filesystem::path directory);
+    ~FileWatch() override;
+    Result<void> start(StoreNews news) override;
+
+  private:
+    void await_event();
+    void await_look();
+    void look();
+
+    Descriptor events_;
+    Timer timer_;
+    std::shared_ptr<Store> store_;
+    std::filesystem::path directory_;
+    StoreNews news_;
+};
+
+}  // namespace quorate::host

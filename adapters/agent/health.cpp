@@ -1,0 +1,203 @@
+#include "adapters/agent/health.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/agent/disk_probe.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/units.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/status/causes.hpp"
+
+namespace quorate::host {
+namespace {
+
+// A full check costs a TLS handshake and an fsync. The checks between them only look for the files.
+constexpr std::int64_t probes_per_full_check = 5;
+constexpr std::int64_t probes_after_crashes = 10;
+// etcd is back within seconds, long before a person looks.
+constexpr Span oom_is_shown_for = hours(1);
+constexpr Span connection_deadline = seconds(3);
+// One or two may fail on a busy machine, or while certificates are replaced.
+constexpr int failed_connections_max = 3;
+
+// Empty: the database and the log are there. etcd replaces both only by renaming.
+std::filesystem::path missing_in(const std::filesystem::path& member) {
+    for (const std::filesystem::path& path : {member, member / "snap" / "db"})
+        if (!present(path)) return path;
+    const auto logs = names_in(member / "wal");
+    const auto is_log = [](const std::string& name) { return name.ends_with(".wal"); };
+    if (logs && std::none_of(logs->begin(), logs->end(), is_log)) return member / "wal" / "*.wal";
+    return {};
+}
+
+// A problem that lasts keeps the time when it began.
+void note(std::optional<Problem>& slot, Problem problem, Instant since) {
+    problem.since = slot && slot->unready == problem.unready ? slot->since : since;
+    slot = std::move(problem);
+}
+
+// A member that answers a probe just after it has applied its own removal panics [etcd v3.6.16
+// membership/cluster.go IsLocalMemberLearner]. That says nothing about the next member here.
+bool follows_a_removal(const ChildExit& exit) {
+    return exit.exit_class == ExitClass::removed ||
+           exit.last_line.find("failed to find local ID in cluster members") != std::string::npos;
+}
+
+std::string in_whole_seconds(Span span) {
+    return quorate::to_text(seconds((span.us + 999'999) / 1'000'000));
+}
+
+}  // namespace
+
+struct Health::Findings {
+    Instant began;  // wall time
+    std::filesystem::path missing;
+    std::filesystem::path open_db;
+    // Only a full check finds these.
+    int write_error = 0;
+    std::optional<etcd::Answer<Done>> read;
+    process::OpenFiles files;
+};
+
+Health::Health(Loop& loop, const AgentConfig& config, Members& members, const Prober& prober)
+    : config_(config),
+      members_(members),
+      prober_(prober),
+      oom_kills_(memory_.oom_kills()),
+      oom_kills_before_(oom_kills_),
+      crashes_(config.policy.probe_period * probes_after_crashes),
+      tasks_(loop, 1) {}
+
+void Health::tick(const State& state, pid_t etcd) {
+    run_.pid = etcd;
+    if (last_oom_ && (clock::since_boot() >= last_oom_->at + oom_is_shown_for ||
+                      allowed_memory() != last_oom_->allowed))
+        last_oom_.reset();
+    if (checking_for_) {
+        checking_for_ = *checking_for_ + seconds(1);
+        if (*checking_for_ >= hangs_after)
+            note(run_.storage, causes::disk_hangs(config_), clock::wall() - *checking_for_);
+    } else if (etcd != 0) {
+        check(state.process.phase == ProcessPhase::serving);
+    } else {
+        run_ = {};
+    }
+}
+
+Bytes Health::allowed_memory() const {
+    const auto limit = memory_.limit();
+    return limit ? limit->allowed : Bytes{};
+}
+
+void Health::check(bool has_served) {
+    const Instant now = clock::since_boot();
+    const bool full = now >= run_.full_check_at || run_.storage || run_.failed_connections > 0;
+    if (full) {
+        run_.full_check_at = now + config_.policy.probe_period * probes_per_full_check;
+        oom_kills_before_ = std::exchange(oom_kills_, memory_.oom_kills());
+    }
+    checking_for_ = Span{};
+    tasks_.run([this, has_served, full, pid = run_.pid] {
+        const std::filesystem::path member = config_.places.volume / "etcd" / "member";
+        Findings found;
+        found.began = clock::wall();
+        // An etcd that has not served yet may still be creating its files.
+        if (has_served) found.missing = missing_in(member);
+        if (!found.missing.empty()) found.open_db = process::deleted_but_open(pid, "db");
+        if (full) {
+            found.write_error = try_to_write(member / "wal");
+            found.read = members_.client(config_.self)->read_as_new_client(connection_deadline);
+            if (!std::holds_alternative<Done>(*found.read))
+                found.files = process::open_files_of(pid);
+        }
+        return std::function<void()>([this, pid, found = std::move(found)] {
+            checking_for_.reset();
+            if (pid == run_.pid) checked(found);
+        });
+    });
+}
+
+void Health::checked(const Findings& found) {
+    bool own_serves = false;
+    bool other_serves = false;
+    for (const auto& [ordinal, status] : prober_.latest())
+        if (status.serves) (ordinal == config_.self.value ? own_serves : other_serves) = true;
+
+    if (found.write_error != 0)
+        note(run_.storage, causes::disk_fails(config_, found.write_error), found.began);
+    else if (!found.missing.empty())
+        note(run_.storage,
+             causes::data_is_gone(config_, found.missing, found.open_db, other_serves),
+             found.began);
+    else
+        run_.storage.reset();
+    if (!found.read) return;
+
+    const auto* refusal = std::get_if<Refused>(&*found.read);
+    const bool was_read = std::holds_alternative<Done>(*found.read);
+    const bool was_denied = refusal != nullptr && etcd::is_about_users(*refusal);
+    if (was_read) run_.authentication.reset();
+    if (was_denied) note(run_.authentication, causes::agents_are_refused(config_), found.began);
+    if (run_.authentication) run_.authentication->serves_clients = was_denied;
+    if (was_read || was_denied) {
+        run_.failed_connections = 0;
+        run_.connections.reset();
+        if (!run_.storage) run_.passed_at = found.began;
+        return;
+    }
+    // If the open connection does not serve either, the cause is not the new connection.
+    if (!own_serves || ++run_.failed_connections < failed_connections_max) return;
+    const std::string& error =
+        refusal != nullptr ? refusal->text : std::get<Unknown>(*found.read).text;
+    note(run_.connections, causes::no_new_connections(config_, error, found.files), found.began);
+}
+
+void Health::etcd_exited(const State& state, ChildExit& exit) {
+    run_ = {};
+    oom_kills_ = memory_.oom_kills();
+    const bool kernel_killed = oom_kills_ > std::exchange(oom_kills_before_, oom_kills_);
+    const bool killed = exit.exit_class == ExitClass::killed;
+    if (state.process.phase == ProcessPhase::draining) return;
+    last_oom_.reset();
+    if (exit.exit_class == ExitClass::stopped || follows_a_removal(exit)) return last_exit_.reset();
+    const bool fails_again = last_exit_ && state.process.failures > 0;
+    const Instant since = fails_again ? last_exit_->since : clock::wall();
+    if (killed && kernel_killed) {
+        last_exit_ = causes::out_of_memory(config_, memory_.limit(),
+                                           state.facts.desired.value_or(Desired{}).policy);
+        exit.last_line = last_exit_->what;
+        last_oom_ = {clock::since_boot(), allowed_memory()};
+    } else {
+        last_exit_ = causes::etcd_exited(config_, exit);
+    }
+    last_exit_->since = since;
+    // A start that fails is no crash: once its cause is gone, etcd is as stable as ever.
+    if (!killed && state.process.phase != ProcessPhase::serving) return;
+    crashes_.crashed(clock::since_boot());
+    if (crashes_.crashes() == 1) first_crash_ = clock::wall();
+}
+
+std::vector<Problem> Health::problems(const State& state) const {
+    std::vector<Problem> all;
+    for (const auto* found : {&run_.storage, &run_.connections, &run_.authentication})
+        if (*found) all.push_back(**found);
+    // Without data, etcd is not restarted: the replica joins as a new member.
+    if (!last_exit_ || state.replica.phase == ReplicaPhase::awaiting_admission) return all;
+    if (crashes_.is_looping(clock::since_boot())) {
+        Problem& loop = all.emplace_back(*last_exit_);
+        loop.what += " (" + std::to_string(crashes_.crashes()) + " crashes in " +
+                     in_whole_seconds(crashes_.lasted()) + ")";
+        loop.doing += "; the replica becomes ready after " + in_whole_seconds(crashes_.proof()) +
+                      " without a crash";
+        loop.since = first_crash_;
+        loop.unready = "CrashLoop";
+    } else if (state.process.failures > 0) {
+        all.push_back(*last_exit_);
+    } else if (last_oom_) {
+        all.emplace_back(*last_exit_).doing = "the agent has restarted etcd, but this may recur";
+    }
+    return all;
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,76 @@
+// Checks what a probe over an open connection cannot show: that etcd accepts a new connection, that
+// its files exist, that its disk takes a write, and that it stays up. The findings decide readiness
+// and are reported to people. They never stop etcd or change the membership.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/agent/crash_loop.hpp"
+#include "adapters/agent/members.hpp"
+#include "adapters/agent/prober.hpp"
+#include "adapters/base/loop.hpp"
+#include "adapters/process/usage.hpp"
+#include "adapters/status/problem.hpp"
+#include "core/model/state.hpp"
+
+namespace quorate::host {
+
+// An agent or a disk that is silent for so long hangs. A busy one takes a few seconds at most.
+inline constexpr Span hangs_after = seconds(10);
+
+class Health {
+  public:
+    Health(Loop& loop, const AgentConfig& config, Members& members, const Prober& prober);
+
+    // Call it every second.
+    void tick(const State& state, pid_t etcd);
+    // Call it before the core gets the exit. Adds the cause if the kernel knows it.
+    void etcd_exited(const State& state, ChildExit& exit);
+
+    std::vector<Problem> problems(const State& state) const;
+    // When the last full check began that found nothing; wall time. Zero: none for this etcd.
+    Instant passed_at() const { return run_.passed_at; }
+
+  private:
+    struct Findings;
+    // What is known of the etcd process that runs now.
+    struct Run {
+        pid_t pid = 0;
+        Instant full_check_at;  // since boot: when the next one is due
+        Instant passed_at;
+        int failed_connections = 0;  // in a row
+        std::optional<Problem> storage;
+        std::optional<Problem> connections;
+        std::optional<Problem> authentication;
+    };
+
+    struct OutOfMemory {
+        Instant at;     // since boot
+        Bytes allowed;  // the limit at that time
+    };
+
+    Bytes allowed_memory() const;  // 0: no limit
+    void check(bool has_served);
+    void checked(const Findings& found);
+
+    const AgentConfig& config_;
+    Members& members_;
+    const Prober& prober_;
+    const process::MemoryGroup memory_;
+    // An exit is compared with the count before the last: the last may include this kill already.
+    std::uint64_t oom_kills_;
+    std::uint64_t oom_kills_before_;
+    CrashLoop crashes_;
+    Instant first_crash_;  // wall time
+    std::optional<Problem> last_exit_;
+    std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
+    Run run_;
+    // How long the present check has taken. Counted in ticks, so that a machine that was suspended
+    // does not blame its disk.
+    std::optional<Span> checking_for_;
+    Tasks tasks_;  // its own thread, which may hang with the disk
+};
+
+}  // namespace quorate::host

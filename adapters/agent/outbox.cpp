@@ -1,0 +1,502 @@
+#include "adapters/agent/outbox.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/lock_holders.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/config/etcd_arguments.hpp"
+#include "adapters/pki/authority.hpp"
+#include "adapters/seed/rebuild.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate::host {
+namespace {
+
+constexpr std::size_t store_threads = 2;
+constexpr int signal_terminate = 15;
+constexpr int signal_kill = 9;
+
+using Ended = std::variant<Done, Refused, Unknown>;
+
+Ended outcome_of(const Failure& failure, Refusal refusal) {
+    const std::string text =
+        failure.what + (failure.where.empty() ? "" : " (" + failure.where + ")");
+    if (failure.kind == FailureKind::unknown) return Unknown{text};
+    return Refused{refusal, text};
+}
+
+template <class T>
+CommandEnded ended_with(CommandId id, const Result<T>& ended, Refusal refusal,
+                        CommandResult result) {
+    if (!ended) return {id, outcome_of(ended.error(), refusal), Nothing{}};
+    return {id, Done{}, std::move(result)};
+}
+
+// An answer of etcd: its payload becomes the result of the command.
+template <class T, class Make>
+CommandEnded answered(CommandId id, etcd::Answer<T> answer, Make make) {
+    if (auto* refused = std::get_if<Refused>(&answer)) return {id, *refused, Nothing{}};
+    if (auto* unknown = std::get_if<Unknown>(&answer)) return {id, *unknown, Nothing{}};
+    return {id, Done{}, make(std::get<T>(std::move(answer)))};
+}
+CommandEnded answered(CommandId id, etcd::Answer<Done> answer) {
+    return answered(id, std::move(answer), [](Done) { return CommandResult(Nothing{}); });
+}
+
+constexpr const char* other_number = "the desired replica count has changed";
+
+CommandEnded not_as_assumed(CommandId id, const char* why) {
+    return {id, Refused{Refusal::precondition, why}, Nothing{}};
+}
+CommandEnded without_authority(CommandId id) {
+    return not_as_assumed(id, "this agent no longer holds the membership lease");
+}
+
+CommandEnded disarmed(etcd::Client& client, CommandId id, etcd::AlarmKind kind,
+                      const std::vector<MemberId>& members, Span deadline) {
+    for (const MemberId member : members)
+        if (auto done = client.disarm(member, kind, deadline); !std::holds_alternative<Done>(done))
+            return answered(id, std::move(done));
+    return {id, Done{}, Nothing{}};
+}
+
+etcd::Answer<ContentHash> hash_at(etcd::Client& client, const MemberStatus& status, Revision at,
+                                  Span deadline) {
+    return status.learner ? client.peer_hash(at, status.cluster_id, deadline)
+                          : client.hash(at, deadline);
+}
+
+// Hashes at the lowest current revision, so that every one of them can answer. Learners are asked
+// on their peer port (docs/etcd-facts.md#learners).
+ContentCompared compare(Members& members, const std::vector<Ordinal>& replicas, Span deadline) {
+    SmallMap<Ordinal, MemberStatus> statuses;
+    ContentCompared compared;
+    for (const Ordinal ordinal : replicas) {
+        const MemberStatus status = members.client(ordinal)->status(deadline);
+        compared.hashes[ordinal].member_id = status.member_id;
+        if (!status.answers) continue;
+        if (compared.revision == Revision{} || status.revision < compared.revision)
+            compared.revision = status.revision;
+        statuses[ordinal] = status;
+    }
+    for (const auto& [ordinal, status] : statuses) {
+        ContentHash& hash = compared.hashes[ordinal];
+        hash.revision = status.revision;
+        const auto answer = hash_at(*members.client(ordinal), status, compared.revision, deadline);
+        const auto* got = std::get_if<ContentHash>(&answer);
+        if (got == nullptr) continue;
+        hash = *got;
+        hash.member_id = status.member_id;
+        hash.answered = true;
+    }
+    return compared;
+}
+
+// The etcd release that served last on this volume, from the record as it was at the last claim.
+Version last_release(const VolumeIdentity& identity) {
+    const ReplicaEntry* entry =
+        identity.record ? identity.record->replicas.find(identity.ordinal) : nullptr;
+    return entry == nullptr ? Version{} : entry->etcd_version;
+}
+
+std::vector<std::string> etcd_environment() {
+    // Only the variables that etcd needs: ETCD_* variables would override flags
+    // (docs/etcd-facts.md#flags).
+    std::vector<std::string> environment;
+    for (const char* name : {"PATH", "HOME", "TMPDIR", "GOMAXPROCS", "GODEBUG"})
+        if (const char* value = std::getenv(name))
+            environment.push_back(std::string(name) + "=" + value);
+    return environment;
+}
+
+std::string locked_by(const disk::Volume& volume) {
+    const std::string holders = lock_holders(volume.root / "etcd");
+    return holders.empty() ? "" : "locked by " + holders;
+}
+
+std::vector<std::string> authorities_of_etcd(const AgentConfig& config) {
+    if (!config.tls) return {};
+    const auto text = read_file(config.places.pki / "ca.crt");
+    return text && *text ? pki::fingerprints_in(**text) : std::vector<std::string>();
+}
+
+}  // namespace
+
+Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, Store& store,
+               Tasks& tasks, Members& members, Prober& prober, Hooks hooks)
+    : loop_(loop),
+      config_(config),
+      settings_(settings),
+      store_(store),
+      volume_{config.places.volume},
+      former_data_(loop, volume_tasks_, volume_, hooks.log),
+      store_tasks_(loop, store_threads),
+      volume_tasks_(loop, 1),
+      tasks_(tasks),
+      members_(members),
+      prober_(prober),
+      hooks_(std::move(hooks)),
+      kill_timer_(loop),
+      renew_timer_(loop) {}
+
+Outbox::~Outbox() = default;
+
+struct Outbox::Carry {
+    Outbox& box;
+    const Command& command;
+    Span deadline;
+
+    void operator()(const ExamineDisk&) const {
+        box.examination_ = command.id.value;
+        const bool runs = box.etcd_ != nullptr;
+        box.in(box.volume_tasks_, command, [self = &box, volume = box.volume_, runs](CommandId id) {
+            // Examinations that waited for a storage that hung are answered at once when it is
+            // back.
+            if (self->examination_ != id.value)
+                return CommandEnded{
+                    id, Unknown{"superseded by a newer examination of the volume"}, {}};
+            auto report = disk::examine(volume);
+            if (!report) return CommandEnded{id, outcome_of(report.error(), Refusal::disk), {}};
+            if (report->in_use && !runs) report->fault = locked_by(volume);
+            return CommandEnded{id, Done{}, *report};
+        });
+    }
+    void operator()(const SetAsideData& body) const {
+        auto* self = &box;
+        self->former_data_.look();  // makes room
+        self->volume_tasks_.run([self, id = command.id, reason = body.reason] {
+            const auto links = disk::links_in_data(self->volume_);
+            auto moved = disk::set_aside(self->volume_, {reason, clock::wall()});
+            return std::function<void()>([self, id, links, moved = std::move(moved)] {
+                if (moved && !moved->empty()) {
+                    self->hooks_.log("etcd's data was set aside to " + moved->string());
+                    for (const std::filesystem::path& link : links)
+                        self->hooks_.log(link.string() +
+                                         " was a symlink; etcd recreates it as a directory on the "
+                                         "same disk as the rest of its data");
+                }
+                self->ended(ended_with(id, moved, Refusal::disk, Nothing{}));
+            });
+        });
+        self->former_data_.look();
+    }
+    // The last step before etcd starts. etcd starts even if no copy can be made.
+    void operator()(const StampVolume& body) const {
+        auto* self = &box;
+        self->former_data_.look();  // makes room
+        box.volume_tasks_.run([self, id = command.id, identity = body.identity] {
+            const auto kept = disk::keep_before_upgrade(
+                self->volume_, {last_release(identity), self->config_.etcd_version, clock::wall()});
+            auto stamped =
+                ended_with(id, disk::stamp(self->volume_, identity), Refusal::disk, Nothing{});
+            // If this fails, data can still be set aside, unless the disk is full by then.
+            static_cast<void>(disk::prepare_set_aside(self->volume_).has_value());
+            return std::function<void()>([self, kept, stamped = std::move(stamped)] {
+                if (!kept)
+                    self->hooks_.log("the data was not copied before this etcd upgrade: " +
+                                     kept.error().what + " (" + kept.error().where + ")");
+                else if (!kept->empty())
+                    self->hooks_.log("before this etcd upgrade, the data was copied to " +
+                                     (self->volume_.root / "before-upgrade" / *kept).string());
+                self->ended(stamped);
+            });
+        });
+    }
+    void operator()(const StartEtcd& body) const { box.start_etcd(command, body); }
+    void operator()(const StopEtcd& body) const { box.stop_etcd(command, body); }
+    void operator()(const RebuildEtcd& body) const {
+        box.on_worker(command, [&config = box.config_, body, wait = deadline](CommandId id) {
+            const Span each{wait.us / 3};
+            return ended_with(id, rebuild_etcd(config, body, each), Refusal::not_possible,
+                              Nothing{});
+        });
+    }
+    void operator()(const WriteRecord& body) const {
+        auto* self = &box;
+        box.store_tasks_.run([self, id = command.id, body, assumed = box.hooks_.desired()] {
+            if (body.record.rebuild && self->others_are_desired(assumed))
+                return std::function<void()>(
+                    [self, id] { self->ended(not_as_assumed(id, other_number)); });
+            auto swapped = self->store_.swap(body);
+            return std::function<void()>([self, id, swapped = std::move(swapped)] {
+                if (!swapped) {
+                    self->ended({id, outcome_of(swapped.error(), Refusal::disk), Nothing{}});
+                } else if (swapped->conflict) {
+                    self->hooks_.post(RecordSeen{swapped->now, {}});
+                    self->ended(
+                        {id, Refused{Refusal::conflict, "the cluster record has changed"}, {}});
+                } else {
+                    self->ended({id, Done{}, Nothing{}});
+                }
+            });
+        });
+    }
+    void operator()(const AcquireAuthority& body) const { box.acquired(command, body); }
+    void operator()(const ReleaseAuthority& body) const {
+        box.held_ = Fence{};
+        box.renew_timer_.cancel();
+        box.at_store(command, [&store = box.store_, fence = body.fence](CommandId id) {
+            return ended_with(id, store.release(fence), Refusal::conflict, Nothing{});
+        });
+    }
+    void operator()(const ListMembers& body) const {
+        box.on_worker(
+            command, [client = box.members_.client(body.via), d = deadline](CommandId id) {
+                return answered(id, client->members(Freshness::linearizable, d),
+                                [](MemberList list) { return CommandResult(std::move(list)); });
+            });
+    }
+    void operator()(const AddLearner& body) const {
+        box.prober_.expect_change(body.ordinal);
+        under_authority(
+            body.via, body.fence,
+            [url = body.peer_url, d = deadline](etcd::Client& client, CommandId id) {
+                return answered(id, client.add_learner(url, d), [](etcd::Added added) {
+                    return CommandResult(LearnerAdded{added.member.id, std::move(added.list)});
+                });
+            });
+    }
+    void operator()(const PromoteMember& body) const {
+        box.prober_.expect_change(body.member_id);
+        under_authority(
+            body.via, body.fence,
+            [member = body.member_id, d = deadline](etcd::Client& client, CommandId id) {
+                return answered(id, client.promote(member, d));
+            });
+    }
+    void operator()(const RemoveMember& body) const {
+        under_authority(body.via, body.fence,
+                        [self = &box, assumed = box.hooks_.desired(), member = body.member_id,
+                         d = deadline](etcd::Client& client, CommandId id) {
+                            if (self->others_are_desired(assumed))
+                                return not_as_assumed(id, other_number);
+                            return answered(id, client.remove(member, d));
+                        });
+    }
+    void operator()(const MoveLeader& body) const {
+        under_authority(body.via, body.fence,
+                        [to = body.to, d = deadline](etcd::Client& client, CommandId id) {
+                            return answered(id, client.move_leader(to, d));
+                        });
+    }
+    void operator()(const CompareContent& body) const {
+        box.on_worker(command, [&members = box.members_, body, d = deadline](CommandId id) {
+            return CommandEnded{id, Done{}, compare(members, body.replicas, d)};
+        });
+    }
+    void operator()(const DisarmCorrupt& body) const {
+        under_authority(body.via, body.fence,
+                        [ids = body.accused, d = deadline](etcd::Client& client, CommandId id) {
+                            return disarmed(client, id, etcd::AlarmKind::corrupt, ids, d);
+                        });
+    }
+    void operator()(const Compact& body) const {
+        under_authority(
+            body.via, body.fence, [at = body.at, d = deadline](etcd::Client& client, CommandId id) {
+                // A real compaction to 0 can make etcd raise the CORRUPT alarm
+                // (docs/etcd-facts.md#content-hashes).
+                return answered(
+                    id, at == Revision{} ? client.commit_no_op(d) : client.compact(at, d * 30));
+            });
+    }
+    void operator()(const Defragment& body) const {
+        auto* self = &box;
+        box.tasks_.run([self, body, id = command.id, d = deadline,
+                        client = box.members_.client(body.replica)] {
+            CommandEnded outcome = self->still_fenced(body.fence)
+                                       ? answered(id, client->defragment(d * 30))
+                                       : without_authority(id);
+            return std::function<void()>([self, body, outcome = std::move(outcome)] {
+                self->ended(outcome);
+                self->prober_.forget(body.replica);  // its size has changed
+            });
+        });
+    }
+    void operator()(const DisarmNospace& body) const {
+        under_authority(body.via, body.fence, [d = deadline](etcd::Client& client, CommandId id) {
+            auto listed = client.alarms(d);
+            const auto* alarms = std::get_if<std::vector<etcd::Alarm>>(&listed);
+            if (alarms == nullptr)
+                return CommandEnded{id, Unknown{"cannot list etcd's alarms"}, {}};
+            std::vector<MemberId> ids;
+            for (const etcd::Alarm& alarm : *alarms)
+                if (alarm.kind == etcd::AlarmKind::nospace) ids.push_back(alarm.member);
+            return disarmed(client, id, etcd::AlarmKind::nospace, ids, d);
+        });
+    }
+    void operator()(const ProbeReplicas& body) const { box.prober_.probe(body.replicas); }
+    void operator()(const RunBackup& body) const { box.hooks_.run_backup(body.wanted); }
+    void operator()(const AskPeers& body) const { box.hooks_.ask_peers(body.peers); }
+    void operator()(const WakeAt& body) const { box.hooks_.wake_at(body.at); }
+    void operator()(const ExitAgent& body) const { box.hooks_.exit(body.reason); }
+
+  private:
+    template <class Ask>
+    void under_authority(Ordinal via, Fence fence, Ask ask) const {
+        auto* self = &box;
+        const Instant given_up = clock::since_boot() + deadline;
+        box.on_worker(
+            command, [self, fence, ask, given_up, client = box.members_.client(via)](CommandId id) {
+                if (!self->still_fenced(fence)) return without_authority(id);
+                // An agent that hung for so long may have been overtaken: the core checks the facts
+                // again.
+                if (clock::since_boot() >= given_up)
+                    return not_as_assumed(id, "the command's deadline has passed");
+                return ask(*client, id);
+            });
+    }
+};
+
+void Outbox::release(std::span<const Command> commands) {
+    for (const Command& command : commands)
+        std::visit(Carry{*this, command, settings_.policy.command_deadline}, command.body);
+}
+
+void Outbox::on_worker(const Command& command, Work work) { in(tasks_, command, std::move(work)); }
+void Outbox::at_store(const Command& command, Work work) {
+    in(store_tasks_, command, std::move(work));
+}
+
+void Outbox::in(Tasks& tasks, const Command& command, Work work) {
+    tasks.run([this, id = command.id, work = std::move(work)] {
+        CommandEnded outcome = work(id);
+        return std::function<void()>(
+            [this, outcome = std::move(outcome)] { ended(std::move(outcome)); });
+    });
+}
+
+void Outbox::ended(CommandEnded outcome) { hooks_.post(std::move(outcome)); }
+
+// S11: must be valid when the command is sent, with time left for the command to arrive.
+bool Outbox::still_fenced(Fence fence) const {
+    const auto holds = store_.holds(fence, seconds(1));
+    return holds && *holds;
+}
+
+// No member is removed because of an old number: the store itself is asked (S12).
+bool Outbox::others_are_desired(const std::optional<Desired>& assumed) const {
+    const auto now = store_.desired();
+    return !now || *now != assumed;
+}
+
+void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
+    // The core asks again if it missed the answer: etcd already runs.
+    if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
+    process::Spec spec;
+    spec.program = config_.etcd;
+    spec.arguments = etcd_arguments(config_, settings_, start);
+    spec.environment = etcd_environment();
+    // Without this socket, the next regular probe finds out a little later.
+    auto ready = process::ReadySocket::open(loop_, [this] { prober_.ask_now(config_.self); });
+    if (ready) {
+        etcd_ready_ = std::move(*ready);
+        spec.environment.push_back(etcd_ready_->variable());
+    }
+    spec.log = config_.places.etcd_log;
+    spec.pid_file = config_.places.etcd_pid;
+    if (auto leftover = process::stop_leftover(spec.pid_file, settings_.policy.stop_grace);
+        !leftover) {
+        ended({command.id, outcome_of(leftover.error(), Refusal::precondition), Nothing{}});
+        return;
+    }
+    // Read before etcd reads it. If the file is replaced in between, the former authority is noted,
+    // and etcd is restarted once more than necessary.
+    auto trusted = authorities_of_etcd(config_);
+    auto child = process::Child::spawn(loop_, std::move(spec),
+                                       [this](const ChildExit& exit) { etcd_exited(exit); });
+    if (!child) {
+        ended({command.id, outcome_of(child.error(), Refusal::not_possible), Nothing{}});
+        return;
+    }
+    etcd_ = std::move(*child);
+    etcd_trusts_ = std::move(trusted);
+    prober_.own_runs(true);
+    ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
+}
+
+void Outbox::etcd_exited(const ChildExit& exit) {
+    kill_timer_.cancel();
+    etcd_ready_.reset();
+    etcd_.reset();
+    etcd_trusts_.clear();
+    prober_.own_runs(false);
+    // The core forgets the answers of this etcd, so an equal answer of the next one is posted.
+    prober_.forget(config_.self);
+    ChildExit seen = exit;
+    // etcd names neither the file nor the process.
+    if (seen.last_line.find("already locked") != std::string::npos)
+        if (const std::string by = locked_by(volume_); !by.empty()) seen.last_line += "; " + by;
+    hooks_.post(EtcdExited{seen});
+}
+
+void Outbox::stop_etcd(const Command& command, const StopEtcd& stop) {
+    // The core repeats the command when it takes long. One waiting stop is enough.
+    if (etcd_ && !std::exchange(stop_waits_, true))
+        hooks_.before_etcd_stops([this, pid = etcd_->pid(), grace = stop.grace] {
+            stop_waits_ = false;
+            // This etcd may have ended meanwhile, and another one may run.
+            if (etcd_pid() == pid) end_etcd(grace);
+        });
+    ended({command.id, Done{}, Nothing{}});
+}
+
+void Outbox::end_etcd(Span grace) {
+    static_cast<void>(etcd_->signal(signal_terminate).has_value());
+    kill_timer_.set(grace, [this] {
+        if (etcd_) static_cast<void>(etcd_->signal(signal_kill).has_value());
+    });
+}
+
+void Outbox::acquired(const Command& command, const AcquireAuthority& acquire) {
+    ttl_ = acquire.ttl;
+    const Instant given_up =
+        clock::since_boot() + settings_.policy.command_deadline + limits::outcome_grace;
+    store_tasks_.run([this, id = command.id, ttl = acquire.ttl, given_up] {
+        auto fence = store_.acquire(ttl);
+        return std::function<void()>([this, id, fence = std::move(fence), given_up] {
+            // The core no longer waits. It does not know of this lease, so the lease is not renewed
+            // and expires.
+            if (clock::since_boot() >= given_up) return;
+            if (!fence) {
+                ended({id, outcome_of(fence.error(), Refusal::conflict), Nothing{}});
+                return;
+            }
+            held_ = *fence;
+            renew_later();
+            ended({id, Done{}, AuthorityGranted{*fence}});
+        });
+    });
+}
+
+void Outbox::renew_later() {
+    renew_timer_.set(Span{ttl_.us / 3}, [this] {
+        if (held_.value == 0) return;
+        store_tasks_.run([this, fence = held_, ttl = ttl_] {
+            auto renewed = store_.renew(fence, ttl);
+            return std::function<void()>([this, fence, renewed = std::move(renewed)] {
+                if (fence != held_) return;
+                if (renewed) {
+                    renew_later();
+                } else {
+                    held_ = Fence{};
+                    hooks_.post(AuthorityLost{fence, renewed.error().what});
+                }
+            });
+        });
+    });
+}
+
+std::int32_t Outbox::etcd_pid() const { return etcd_ ? etcd_->pid() : 0; }
+
+void Outbox::abandon_etcd() {
+    store_tasks_.stop();
+    volume_tasks_.stop();
+    renew_timer_.cancel();
+    kill_timer_.cancel();
+    etcd_.reset();
+}
+
+}  // namespace quorate::host

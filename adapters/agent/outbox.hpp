@@ -1,0 +1,98 @@
+// Executes the core's commands through the adapters. Blocking ones run on workers; etcd itself is
+// started and stopped on the main thread, which lives as long as the agent. Each command that has
+// an outcome posts exactly one CommandEnded.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/agent/members.hpp"
+#include "adapters/agent/prober.hpp"
+#include "adapters/base/loop.hpp"
+#include "adapters/disk/volume.hpp"
+#include "adapters/process/child.hpp"
+#include "adapters/process/ready_socket.hpp"
+#include "adapters/seed/former_data.hpp"
+#include "core/engine/ports.hpp"
+
+namespace quorate::host {
+
+class Outbox final : public OutboxPort {
+  public:
+    using Post = std::function<void(Observation)>;
+    struct Hooks {
+        Post post;
+        std::function<void(Instant)> wake_at;
+        std::function<void(std::string)> exit;
+        std::function<void(const std::vector<Ordinal>&)> ask_peers;
+        std::function<std::optional<Desired>()> desired;  // as the core knows it; main thread
+        // First ends what must not outlive etcd, then calls back on the main thread, perhaps at
+        // once.
+        std::function<void(std::function<void()>)> before_etcd_stops;
+        std::function<void(const std::string&)> log;  // a line for people
+        std::function<void(bool)> run_backup;         // true: from now on; false: no longer
+    };
+
+    Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, Store& store,
+           Tasks& tasks, Members& members, Prober& prober, Hooks hooks);
+    ~Outbox() override;
+
+    void release(std::span<const Command> commands) override;
+
+    std::int32_t etcd_pid() const;
+    // Fingerprints of the authorities that the running etcd trusts: it reads ca.crt once, when it
+    // starts [v3.5.35 client/pkg/transport/listener.go, ServerConfig and ClientConfig]. Empty: etcd
+    // does not run, or does not use TLS.
+    const std::vector<std::string>& etcd_trusts() const { return etcd_trusts_; }
+    FormerDataKeeper& former_data() { return former_data_; }
+    const FormerDataKeeper& former_data() const { return former_data_; }
+    // The agent ends: asks etcd to stop, then kills it.
+    void abandon_etcd();
+
+  private:
+    struct Carry;  // one overload per command
+
+    using Work = std::function<CommandEnded(CommandId)>;
+    void on_worker(const Command& command, Work work);
+    void at_store(const Command& command, Work work);
+    void in(Tasks& tasks, const Command& command, Work work);
+    void ended(CommandEnded outcome);
+    void start_etcd(const Command& command, const StartEtcd& start);
+    void stop_etcd(const Command& command, const StopEtcd& stop);
+    void end_etcd(Span grace);
+    void etcd_exited(const ChildExit& exit);
+    void acquired(const Command& command, const AcquireAuthority& acquire);
+    void renew_later();
+    bool still_fenced(Fence fence) const;
+    bool others_are_desired(const std::optional<Desired>& assumed) const;
+
+    Loop& loop_;
+    const AgentConfig& config_;
+    const Settings& settings_;
+    Store& store_;
+    disk::Volume volume_;
+    FormerDataKeeper former_data_;
+    // The store's own threads, so that a slow etcd does not delay the renewal of authority.
+    Tasks store_tasks_;
+    // Work on the volume, one task at a time. Storage that hangs delays nothing else.
+    Tasks volume_tasks_;
+    std::atomic<std::uint64_t> examination_ = 0;  // the newest command to examine
+    Tasks& tasks_;
+    Members& members_;
+    Prober& prober_;
+    Hooks hooks_;
+    std::unique_ptr<process::Child> etcd_;
+    std::vector<std::string> etcd_trusts_;
+    std::unique_ptr<process::ReadySocket> etcd_ready_;
+    bool stop_waits_ = false;  // for what must end before etcd
+    Timer kill_timer_;
+    Timer renew_timer_;
+    Fence held_;
+    Span ttl_;
+};
+
+}  // namespace quorate::host

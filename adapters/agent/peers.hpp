@@ -1,0 +1,117 @@
+// Reports to the other agents how far this replica's etcd has come, in each probe period while that
+// changes, and keeps their reports. Posts to the core what the core may act on: a peer's first
+// report since this agent started, a change of identity, and positions at the heartbeat. It decides
+// nothing.
+//
+// There are two memories. The newest report of each peer is kept here, a second old, and is sent to
+// a peer that starts. What was posted is in the core's facts, and so in the journal, and fills the
+// memory here after a restart of this agent. So the journal grows by only a few records a minute
+// during writes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/base/loop.hpp"
+#include "adapters/peer/client.hpp"
+#include "adapters/peer/server.hpp"
+#include "core/model/observation.hpp"
+#include "core/model/state.hpp"
+
+namespace quorate::host {
+
+class Peers {
+  public:
+    // The present state of this replica. An empty lineage: it has no record of a founded cluster.
+    struct Own {
+        Lineage lineage;
+        Remembered self;
+        std::optional<ContentFound> content;  // by this agent's last comparison
+        RecordRevision record;                // the newest that this agent knows; 0: none
+        std::optional<Reach> reach;           // of this replica's volume
+        std::vector<Ordinal> replicas;        // to report to; may include this one
+    };
+    struct Hooks {
+        std::function<Own()> own;
+        // The cluster that is known to be founded; empty: none. nullopt: cannot report yet.
+        std::function<std::optional<Lineage>(const Lineage& last_reported)> founded;
+        std::function<void(Observation)> post;
+        std::function<void(std::string)> warn;
+        std::function<void(Ordinal)> on_report = [](Ordinal) {};
+        std::function<void(const char*)> refused = [](const char*) {};  // counted by reason
+        // On the thread of peer::Server; see its Handlers.
+        std::function<void(Ordinal, std::string)> came_from = [](Ordinal, std::string) {};
+    };
+
+    // `boot`: a random number, new at each start of the agent.
+    Peers(Loop& loop, const AgentConfig& config, std::uint64_t boot, Hooks hooks);
+    Peers(const Peers&) = delete;
+    Peers& operator=(const Peers&) = delete;
+    ~Peers();
+
+    // Starts with the reports that the core still has. Refused without certificates.
+    Result<void> start(const Facts& facts);
+    void stop();
+
+    // Asks these peers at once, and again until each has answered. Replaces the earlier set.
+    void ask(const std::vector<Ordinal>& peers);
+    // Asks again at once: an agent that has not answered yet may run by now.
+    void ask_again();
+    // Sends the first report since the start as soon as there is one.
+    void send_first_report();
+
+  private:
+    struct Target {
+        std::shared_ptr<peer::Client> client;
+        std::optional<Remembered> reported;            // the last report that it accepted
+        std::optional<ContentFound> reported_content;  // the same, without values that only grow
+        std::optional<Reach> reported_reach;
+        Instant reported_at;
+        std::optional<PeerReport> posted;
+        Instant posted_at;
+        bool under_way = false;
+    };
+
+    void tick();
+    void renew();
+    bool due(Ordinal ordinal, const Target& target) const;
+    void exchange(Ordinal ordinal);
+    void answered(Ordinal ordinal, const PeerReport& reported, const Result<PeerReport>& answer);
+    void keep(Ordinal from, const PeerReport& report);
+    void post_to_core(Ordinal from, const PeerReport& report);
+    void doubt(const char* why, const std::string& what);
+    std::optional<PeerReport> next_report();
+
+    Loop& loop_;
+    Timer timer_;
+    const AgentConfig& config_;
+    Hooks hooks_;
+    std::map<Ordinal, Target> targets_;
+    std::vector<Ordinal> replicas_;
+    std::set<Ordinal> asked_;
+    std::map<std::string, Instant> warned_at_;  // by reason; there are few
+    bool started_ = false;
+
+    std::mutex mutex_;  // guards what the thread of peer::Server uses
+    const std::uint64_t boot_;
+    std::uint64_t sequence_ = 0;
+    Lineage lineage_;
+    std::optional<Lineage> founded_;
+    Remembered self_;
+    std::optional<ContentFound> content_;
+    RecordRevision record_;
+    std::optional<Reach> reach_;
+    Instant content_read_at_;
+    SmallMap<Ordinal, Remembered> others_;
+
+    Tasks tasks_;
+    std::unique_ptr<peer::Server> server_;
+};
+
+}  // namespace quorate::host

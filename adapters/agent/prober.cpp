@@ -1,0 +1,162 @@
+#include "adapters/agent/prober.hpp"
+
+#include <algorithm>
+
+#include "adapters/clock/clock.hpp"
+#include "core/facts/growth.hpp"
+
+namespace quorate::host {
+
+Prober::Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
+               Names* names)
+    : loop_(loop),
+      timer_(loop),
+      tasks_(tasks),
+      members_(members),
+      settings_(std::move(settings)),
+      post_(std::move(post)),
+      names_(names) {}
+
+void Prober::probe(const std::vector<Ordinal>& replicas) {
+    std::map<std::uint32_t, Target> next;
+    for (const Ordinal ordinal : replicas)
+        next[ordinal.value] = targets_[ordinal.value];
+    targets_ = std::move(next);
+    std::erase_if(latest_, [&](const auto& entry) { return !targets_.contains(entry.first); });
+    tick();
+}
+
+void Prober::stop() {
+    targets_.clear();
+    timer_.cancel();
+    often_.cancel();
+}
+
+void Prober::forget(Ordinal ordinal) {
+    const auto found = targets_.find(ordinal.value);
+    if (found == targets_.end()) return;
+    found->second.posted.reset();
+    found->second.posted_list.reset();
+    found->second.outdated = found->second.under_way;
+}
+
+void Prober::ask_anew() {
+    for (auto& [ordinal, target] : targets_) {
+        target.posted.reset();
+        target.outdated = target.under_way;
+        ask(Ordinal{ordinal});
+    }
+}
+
+void Prober::ask_now(Ordinal ordinal) {
+    if (targets_.contains(ordinal.value)) ask(ordinal);
+}
+
+void Prober::expect_change(Ordinal ordinal) {
+    constexpr int extra_probes = 60;
+    ask_often(ordinal, extra_probes);
+}
+
+void Prober::expect_change(MemberId member) {
+    for (const auto& [ordinal, status] : latest_)
+        if (status.member_id == member) return expect_change(Ordinal{ordinal});
+}
+
+void Prober::ask_often(Ordinal ordinal, int times) {
+    if (times == 0) return;
+    often_.set(milliseconds(25), [this, ordinal, times] {
+        ask_often(ordinal, times - 1);
+        ask_now(ordinal);
+    });
+}
+
+void Prober::tick() {
+    bool all_serve = true;
+    for (auto& [ordinal, target] : targets_) {
+        if (!target.posted || !target.posted->serves) all_serve = false;
+        ask(Ordinal{ordinal});
+    }
+    // While a member does not serve, probes more often: a start, or the last step of a learner,
+    // takes only a fraction of a period.
+    const Span period = settings_.policy.probe_period;
+    const Span next = all_serve ? period : std::min(period, milliseconds(200));
+    timer_.set(next, [this] { tick(); });
+}
+
+void Prober::ask(Ordinal ordinal) {
+    Target& target = targets_[ordinal.value];
+    if (target.under_way) {
+        target.again = true;
+        return;
+    }
+    const bool own = ordinal == settings_.self;
+    if (own && !own_runs_) return answered(ordinal, MemberStatus{}, std::nullopt);
+    target.under_way = true;
+    const Span deadline = std::max(settings_.policy.probe_period, seconds(1));
+    tasks_.run([this, ordinal, deadline, own] {
+        auto client = members_.client(ordinal);
+        MemberStatus status = client->status(deadline);
+        if (!status.answers && members_.turn(ordinal)) {
+            client = members_.client(ordinal);
+            status = client->status(deadline);
+        }
+        std::optional<MemberList> list;
+        if (own && status.answers && !status.learner) {
+            auto answer = client->members(Freshness::local, deadline);
+            if (auto* got = std::get_if<MemberList>(&answer)) list = std::move(*got);
+        }
+        return std::function<void()>([this, ordinal, own, status, list = std::move(list)] {
+            if (status.answers || own || names_ == nullptr)
+                answered(ordinal, status, list);
+            else
+                was_silent(ordinal);
+        });
+    });
+}
+
+// Looks up the host only when the missing answer would be posted.
+void Prober::was_silent(Ordinal ordinal) {
+    const auto found = targets_.find(ordinal.value);
+    if (found == targets_.end()) return;
+    if (!found->second.outdated && !due(found->second, MemberStatus{}))
+        return answered(ordinal, MemberStatus{}, std::nullopt);
+    names_->ask(host_of(settings_.addresses.at(ordinal.value)), [this, ordinal](Lookup lookup) {
+        MemberStatus status;
+        status.unresolved = lookup == Lookup::no_answer;
+        answered(ordinal, status, std::nullopt);
+    });
+}
+
+void Prober::answered(Ordinal ordinal, const MemberStatus& status, std::optional<MemberList> list) {
+    const auto found = targets_.find(ordinal.value);
+    if (found == targets_.end()) return;
+    Target& target = found->second;
+    target.under_way = false;
+    if (std::exchange(target.outdated, false)) {
+        target.again = false;
+        ask(ordinal);
+        return;
+    }
+    const MemberStatus before = std::exchange(latest_[ordinal.value], status);
+    // The member no longer answers. First posts how far it had come, which was not posted while it
+    // only grew (S8).
+    if (before.answers && !status.answers && target.posted && *target.posted != before)
+        post_(ReplicaProbed{ordinal, before});
+    if (due(target, status)) {
+        target.posted = status;
+        target.posted_at = clock::since_boot();
+        post_(ReplicaProbed{ordinal, status});
+    }
+    if (list && target.posted_list != list) {
+        target.posted_list = list;
+        post_(MembersSeen{*list});
+    }
+    if (std::exchange(target.again, false)) ask(ordinal);
+}
+
+bool Prober::due(const Target& target, const MemberStatus& status) const {
+    const bool changed = !target.posted || without_growth(*target.posted) != without_growth(status);
+    return changed || clock::since_boot() >= target.posted_at + settings_.policy.heartbeat_period;
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,78 @@
+// Probes the replicas' client ports each period. Posts changes, and unchanged answers at a slow
+// heartbeat. It decides nothing. Values that grow by themselves (index, revision, size) do not
+// count as changes. A replica whose name does not resolve was not probed, and its status says so.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "adapters/agent/members.hpp"
+#include "adapters/agent/names.hpp"
+#include "adapters/base/loop.hpp"
+#include "core/model/observation.hpp"
+
+namespace quorate::host {
+
+class Prober {
+  public:
+    using Post = std::function<void(Observation)>;
+
+    // `names`: null when replicas are reached by IP address.
+    Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
+           Names* names = nullptr);
+
+    void probe(const std::vector<Ordinal>& replicas);  // replaces the set
+    void stop();
+    // The last posted answer of this replica no longer holds. The next probe is posted even if its
+    // answer is equal.
+    void forget(Ordinal ordinal);
+    // Whether this replica's own etcd runs. If it does not, no probe is needed. Answers of an
+    // earlier etcd do not count for the next one (S15).
+    void own_runs(bool runs) {
+        own_runs_ = runs;
+        latest_.erase(settings_.self.value);
+    }
+    // Probes this replica at once, because there is news of it.
+    void ask_now(Ordinal ordinal);
+    // Probes this replica often for a moment, because its member is about to start or to become a
+    // voter. Each step of an admission would otherwise wait for the next period.
+    void expect_change(Ordinal ordinal);
+    void expect_change(MemberId member);
+    // Probes all replicas at once. From now on, only answers to probes that begin after this call
+    // are posted.
+    void ask_anew();
+
+    // The newest answers, also unchanged ones. For people, not for the core.
+    const std::map<std::uint32_t, MemberStatus>& latest() const { return latest_; }
+
+  private:
+    struct Target {
+        std::optional<MemberStatus> posted;
+        std::optional<MemberList> posted_list;
+        Instant posted_at;
+        bool under_way = false;
+        bool again = false;
+        bool outdated = false;  // the present probe began too early
+    };
+
+    void tick();
+    void ask_often(Ordinal ordinal, int times);
+    void ask(Ordinal ordinal);
+    void answered(Ordinal ordinal, const MemberStatus& status, std::optional<MemberList> list);
+    void was_silent(Ordinal ordinal);
+    bool due(const Target& target, const MemberStatus& status) const;
+
+    Loop& loop_;
+    Timer timer_;
+    Timer often_{loop_};
+    Tasks& tasks_;
+    Members& members_;
+    Settings settings_;
+    Post post_;
+    Names* names_;
+    bool own_runs_ = false;
+    std::map<std::uint32_t, Target> targets_;
+    std::map<std::uint32_t, MemberStatus> latest_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,205 @@
+#include "adapters/agent/service.hpp"
+
+#include <deque>
+#include <mutex>
+#include <nlohmann/json.hpp>
+
+#include "adapters/agent/disk_probe.hpp"
+#include "adapters/agent/health.hpp"
+#include "adapters/api/server.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/config/settings.hpp"
+#include "adapters/journal/export.hpp"
+#include "adapters/journal/journal.hpp"
+#include "adapters/seed/private_etcd.hpp"
+#include "adapters/status/causes.hpp"
+#include "adapters/status/explained_of.hpp"
+#include "adapters/status/status.hpp"
+#include "core/facts/evidence.hpp"
+#include "core/rules/quorum.hpp"
+#include "core/rules/recovery_plan.hpp"
+
+namespace quorate::host {
+namespace {
+
+// Enough for a live view and for `explain --last`; older ones are read from the journal.
+constexpr std::size_t recent_max = 400;
+
+// The reason why this agent cannot rebuild a cluster; empty: it can.
+std::string blocked_by(const AgentConfig& config) {
+    const auto tool = restore_tool(config.etcd, config.etcd_version);
+    if (tool) return {};
+    return tool.error().where + ": " + tool.error().what;
+}
+
+bool has_desired_size(const Facts& facts) {
+    return facts.desired && facts.own_list &&
+           voters_of(*facts.own_list).size() == facts.desired->replicas;
+}
+
+}  // namespace
+
+struct Service::Shared {
+    std::mutex mutex;
+    State state;
+    StatusExtras extras;
+    Instant published_at;  // since boot; the main thread publishes every second
+    std::deque<api::Explained> recent;
+    AgentConfig config;
+    std::function<void(std::string)> approve;
+    std::optional<std::uint32_t> size_reached;  // StatusExtras::size_reached
+    DiskProbe disk;
+    std::unique_ptr<api::Server> server;
+
+    std::string status() {
+        const auto stalled = disk.stalled_for(config.places.volume / "etcd" / "member" / "wal");
+        const std::lock_guard guard(mutex);
+        StatusExtras now = extras;
+        now.size_reached = size_reached;
+        now.quota = quota_in_force(config.extra_arguments);
+        now.disk_stalls = stalled.has_value();
+        if (stalled && first_unready(now.problems) == nullptr)
+            now.problems.emplace_back(causes::disk_hangs(config)).since = clock::wall() - *stalled;
+        for (auto it = recent.rbegin(); it != recent.rend() && !now.last_decision; ++it)
+            if (!it->reason.empty()) now.last_decision = *it;
+        if (const Span age = clock::since_boot() - published_at; age >= hangs_after) {
+            now.problems = {causes::agent_is_stuck(config)};
+            now.problems.front().since = clock::wall() - age;
+            now.is_stuck = true;
+            // Its probes are as old as its last step.
+            for (auto& [ordinal, answer] : now.latest)
+                answer = {};
+        }
+        return status_json(state, now);
+    }
+
+    Result<std::vector<api::Explained>> recently(std::uint32_t last,
+                                                 std::optional<EventSeq> event) {
+        const std::lock_guard guard(mutex);
+        std::vector<api::Explained> found;
+        for (const api::Explained& one : recent)
+            if (event ? one.seq == *event : !one.reason.empty()) found.push_back(one);
+        if (!event && found.size() > last)
+            found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(last));
+        return found;
+    }
+
+    // Refused until every replica has had time to report. Otherwise the plan could change right
+    // after it was approved.
+    Result<void> may_recover() const {
+        if (state.cluster.phase == ClusterPhase::parked) return {};
+        if (state.cluster.phase == ClusterPhase::quorum_lost)
+            return refused(
+                "still waiting for replicas to report how recent their data is; try again in " +
+                    to_text(state.facts.settings.policy.survivors_wait),
+                "recover");
+        const Policy& policy = state.facts.settings.policy;
+        if (state.facts.none_serves_since)
+            return refused("no member is serving, but quorum only counts as lost after " +
+                               to_text(policy.quorum_lost_after) + "; try again then",
+                           "recover");
+        return refused("quorum is not lost; there is nothing to recover", "recover");
+    }
+
+    Result<std::string> plan() {
+        const std::lock_guard guard(mutex);
+        if (auto may = may_recover(); !may) return tl::unexpected(may.error());
+        const auto made = state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
+        if (!made)
+            return refused(
+                "no replica has reported a usable volume; bring one back or restore a "
+                "snapshot",
+                "recover");
+        return plan_json(*made, blocked_by(config));
+    }
+
+    Result<void> approved(const std::string& token) {
+        {
+            const std::lock_guard guard(mutex);
+            if (auto may = may_recover(); !may) return may;
+            const auto made =
+                state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
+            if (!made || made->token != token)
+                return refused(
+                    "the token does not match the current plan; run quorate recover plan again",
+                    "recover");
+            if (state.facts.desired && survivor_is_scaled_away(*made, *state.facts.desired)) {
+                const std::uint32_t best = made->survivors.front().ordinal.value;
+                return refused(
+                    "the best survivor, replica " + std::to_string(best) +
+                        ", was removed by a scale-down; bring it back with quorate scale " +
+                        std::to_string(best + 1),
+                    "recover");
+            }
+        }
+        if (const std::string blocked = blocked_by(config); !blocked.empty())
+            return refused("nothing was approved: " + blocked, "recover");
+        approve(token);
+        return {};
+    }
+
+    // Does not wait for the agent's own work on the volume. Each of the two accepts what the other
+    // has changed.
+    Result<std::string> set_aside(const std::vector<std::filesystem::path>& purged) const {
+        const disk::Volume volume{config.places.volume};
+        if (auto done = disk::purge(volume, purged); !done) return tl::unexpected(done.error());
+        const auto kept = disk::kept_data(volume);
+        if (!kept) return tl::unexpected(kept.error());
+        return kept_json(*kept).dump();
+    }
+
+    Result<void> exported(const std::filesystem::path& path) const {
+        auto source = journal::open_read_only(config.places.journal);
+        if (!source) return tl::unexpected(source.error());
+        return journal::export_to_file(**source, path);
+    }
+};
+
+Service::Service(std::unique_ptr<Shared> shared) : shared_(std::move(shared)) {}
+Service::~Service() { shared_->server.reset(); }
+
+Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
+                                                std::function<void(std::string)> approve) {
+    auto shared = std::make_unique<Shared>();
+    shared->config = config;
+    shared->approve = std::move(approve);
+    Shared* raw = shared.get();
+    auto server = api::Server::start(
+        config.places.socket,
+        {[raw] { return raw->status(); },
+         [raw](std::uint32_t last, std::optional<EventSeq> event) {
+             return raw->recently(last, event);
+         },
+         [raw] { return raw->plan(); },
+         [raw](const std::string& token) { return raw->approved(token); },
+         [raw](const std::filesystem::path& path) { return raw->exported(path); },
+         [raw](const std::vector<std::filesystem::path>& purged) {
+             return raw->set_aside(purged);
+         }});
+    if (!server) return tl::unexpected(server.error());
+    shared->server = std::move(*server);
+    return std::unique_ptr<Service>(new Service(std::move(shared)));
+}
+
+void Service::decided(const Record& record) {
+    const api::Explained explained = explained_of(record.event, record.decision);
+    // In this order, a client that begins to follow in between gets the decision from one of the
+    // two.
+    {
+        const std::lock_guard guard(shared_->mutex);
+        shared_->recent.push_back(explained);
+        if (shared_->recent.size() > recent_max) shared_->recent.pop_front();
+    }
+    shared_->server->publish(explained);
+}
+
+void Service::publish(const State& state, StatusExtras extras) {
+    const std::lock_guard guard(shared_->mutex);
+    shared_->state = state;
+    if (has_desired_size(state.facts)) shared_->size_reached = state.facts.desired->replicas;
+    shared_->extras = std::move(extras);
+    shared_->published_at = clock::since_boot();
+}
+
+}  // namespace quorate::host

@@ -1,0 +1,34 @@
+// Answers people's requests to a running agent, on its unix socket: status, recent decisions,
+// recovery, its journal. Answers come from copies that the main thread publishes, so that no caller
+// waits for that thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/base/result.hpp"
+#include "adapters/status/status.hpp"
+#include "core/engine/ports.hpp"
+
+namespace quorate::host {
+
+class Service {
+  public:
+    static Result<std::unique_ptr<Service>> start(const AgentConfig& config,
+                                                  std::function<void(std::string)> approve);
+    ~Service();
+    Service(const Service&) = delete;
+    Service& operator=(const Service&) = delete;
+
+    void decided(const Record& record);
+    void publish(const State& state, StatusExtras extras);
+
+  private:
+    struct Shared;
+    explicit Service(std::unique_ptr<Shared> shared);
+    std::unique_ptr<Shared> shared_;
+};
+
+}  // namespace quorate::host

@@ -1,0 +1,75 @@
+// All that one agent is started with: its paths and addresses, its etcd, its timings, and the
+// programs that run beside etcd.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/base/result.hpp"
+#include "adapters/config/backup_settings.hpp"
+#include "adapters/config/paths.hpp"
+#include "core/model/policy.hpp"
+#include "core/rules/backoff.hpp"
+
+namespace quorate::host {
+
+struct SideProgramSpec {
+    std::string name = "control plane";  // in the log
+    std::filesystem::path program;
+    std::vector<std::string> arguments;
+    std::vector<std::string> environment;  // exactly these, NAME=value
+    std::filesystem::path log;             // of its output; empty: that of the agent
+    Span grace = seconds(20);              // from SIGTERM to SIGKILL
+    BackoffBounds backoff{milliseconds(200), seconds(30)};
+};
+
+struct BackupSpec {
+    std::filesystem::path settings;     // BackupSettings; a missing file means "none"
+    std::filesystem::path credentials;  // a directory, for store_variables()
+    std::filesystem::path signing_key;
+    std::filesystem::path report;  // the program writes its state there, as JSON
+    std::filesystem::path etcd;    // for drills; empty: the one in PATH
+    // The arguments and variables that do not depend on the settings.
+    SideProgramSpec program;
+    // Brings the credentials and the signing key up to date; the program starts only after it has
+    // succeeded. Called on a worker thread, about once a minute. Not set: they are always in place.
+    std::function<Result<void>(const BackupSettings&)> fetch_secrets = {};
+    bool is_backup_pod = false;  // this process runs in the pod that BackupSettings::pod names
+    // For the next step of a problem: how a person changes the settings, and a command that shows
+    // the details.
+    std::string how_to_change = {};
+    std::function<std::vector<std::string>(const BackupSettings&)> details = {};
+};
+
+struct CertificatesSpec {
+    std::filesystem::path dir;
+    std::vector<std::string> names;  // "peer": DIR/peer.crt
+    // Creates missing certificates and renews old ones; safe to repeat.
+    std::function<Result<void>()> renew;
+    Span period = hours(1);
+};
+
+struct AgentConfig {
+    std::string release = "unknown";  // of this program: version and commit
+    Ordinal self;
+    std::string home;  // Settings::home
+    Places places;
+    Network network;
+    std::filesystem::path etcd;  // the binary, absolute; its version is in settings
+    Version etcd_version;
+    bool tls = true;
+    std::uint32_t snapshot_count = 10'000;     // 10000 when below 1, as in vCluster
+    std::vector<std::string> extra_arguments;  // for etcd; already checked
+    Policy policy;
+    std::uint64_t journal_bytes_max = 64ULL << 20;
+    Span desired_wait = seconds(20);  // Choices::desired_wait
+    std::optional<SideProgramSpec> control_plane;
+    std::optional<BackupSpec> backup;
+    std::optional<CertificatesSpec> certificates;  // none: another program manages them
+};
+
+}  // namespace quorate::host

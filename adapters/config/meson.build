@@ -1,0 +1,11 @@
+# Also for programs that run no agent: how durations, sizes and settings are written.
+adapters_settings = static_library('adapters_settings', 'settings.cpp', 'yaml_reader.cpp',
+  include_directories: root, link_with: [core_model, adapters_files], dependencies: yaml)
+
+adapters_config = static_library('adapters_config',
+  'backup_settings.cpp', 'etcd_arguments.cpp', 'paths.cpp', 'quota.cpp',
+  include_directories: root,
+  link_with: [adapters_settings, adapters_machine, adapters_peer, core_rules],
+  dependencies: json, override_options: light + together)
+
+subdir('vcluster')

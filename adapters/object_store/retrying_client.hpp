@@ -1,0 +1,51 @@
+// Sends requests to a store that may be away or overloaded for a while. Each is repeated for about
+// half a minute, with growing pauses, before it fails.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "adapters/http/client.hpp"
+#include "adapters/object_store/object_store.hpp"
+
+namespace quorate::store {
+
+// Where the body of a successful answer goes.
+struct Download {
+    const Sink& to;
+    std::uint64_t offset = 0;  // of the next byte that `to` gets
+    bool sink_failed = false;
+
+    // What ObjectStore::read() returns for a failure that does not say that the object is missing.
+    // It is `unavailable`, so that no caller takes a denied request for a damaged backup.
+    tl::unexpected<Failure> failure(const Failure& cause) const {
+        return sink_failed ? tl::unexpected(cause) : unavailable(cause.what, cause.where);
+    }
+};
+
+// Whether this status says that the same request may succeed later.
+bool is_transient_status(const http::Response& answer);
+
+class RetryingClient {
+  public:
+    using IsTransient = bool (*)(const http::Response&);
+
+    // `advice` is the next step in the error when there is no answer.
+    explicit RetryingClient(std::string advice, IsTransient is_transient = is_transient_status)
+        : advice_(std::move(advice)), is_transient_(is_transient) {}
+
+    // Returns the first answer that is not transient, or the last one. A download resumes where a
+    // lost connection ended, and a failure of its sink ends it. Unavailable: there was no answer.
+    Result<http::Response> send(http::Request request, Download* download = nullptr);
+
+  private:
+    std::string advice_;
+    IsTransient is_transient_;
+    http::Client client_;
+};
+
+// A server's or a program's words as part of one line: without control characters, and short.
+std::string quoted_in_line(std::string_view text);
+
+}  // namespace quorate::store

@@ -1,0 +1,157 @@
+#include "adapters/places/pod/pki.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <optional>
+
+#include "adapters/base/base64.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/places/pod/store.hpp"
+
+namespace quorate::kube {
+namespace {
+
+namespace fs = std::filesystem;
+
+using pki::Authority;
+
+struct Kept {
+    const char* key;
+    std::string Authority::*text;
+};
+constexpr std::array<Kept, 2> always{
+    {{"ca.crt", &Authority::certificates}, {"ca.key", &Authority::key}}};
+constexpr std::array<Kept, 3> at_times{{{"ca-next.key", &Authority::next_key},
+                                        {"ca-former.crt", &Authority::former},
+                                        {"ca-former.key", &Authority::former_key}}};
+constexpr const char* revision_key = "ca-revision";
+
+std::optional<std::string> text_at(const Json& data, const char* key) {
+    const auto value = data.find(key);
+    return value != data.end() && value->is_string() ? from_base64(value->get<std::string>())
+                                                     : std::nullopt;
+}
+
+bool is_silent(const Result<Answer>& answer) {
+    return !answer || (!answer->ok() && answer->status != 404);
+}
+
+Result<std::optional<Authority>> authority_from(const Result<Answer>& answer,
+                                                const Resource& resource) {
+    if (!answer) return tl::unexpected(answer.error());
+    if (answer->status == 404) return std::optional<Authority>();
+    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    auto authority = authority_in(answer->body, to_text(resource));
+    if (!authority) return tl::unexpected(authority.error());
+    return std::optional(std::move(*authority));
+}
+
+// A volume with an earlier step of the same authority takes this one. A volume with a later step
+// keeps it, because the Secret is an old copy.
+Result<void> take(const fs::path& dir, const std::optional<Authority>& own,
+                  const Authority& in_secret, const Resource& resource) {
+    if (own == in_secret) return {};
+    if (!own || pki::follows(in_secret, *own)) return pki::write_authority(dir, in_secret);
+    if (pki::follows(*own, in_secret)) return {};
+    return refused("belongs to a different certificate authority than " + to_text(resource) +
+                       "; restore the Secret that this volume was created with, or move this "
+                       "directory elsewhere to use the new CA",
+                   dir);
+}
+
+}  // namespace
+
+Result<Authority> authority_in(const Json& secret, const std::string& where) {
+    Authority authority;
+    const Json& data = field(secret, "/data");
+    for (const Kept& kept : always) {
+        auto text = text_at(data, kept.key);
+        if (!text || text->empty())
+            return refused("is missing or not base64; restore the Secret from a copy",
+                           where + ", data." + kept.key);
+        authority.*kept.text = std::move(*text);
+    }
+    for (const Kept& kept : at_times)
+        authority.*kept.text = text_at(data, kept.key).value_or("");
+    authority.revision =
+        std::strtoull(text_at(data, revision_key).value_or("").c_str(), nullptr, 10);
+    return authority;
+}
+
+Json data_of(const Authority& authority) {
+    Json data = {{revision_key, to_base64(std::to_string(authority.revision))}};
+    const auto add = [&](const Kept& kept) {
+        if (!(authority.*kept.text).empty()) data[kept.key] = to_base64(authority.*kept.text);
+    };
+    std::for_each(always.begin(), always.end(), add);
+    std::for_each(at_times.begin(), at_times.end(), add);
+    return data;
+}
+
+Resource authority_secret_of(const Names& names) {
+    return {"v1", "secrets", names.space, names.statefulset + "-etcd-certs"};
+}
+
+namespace {
+
+// The members of an existing cluster trust the authority that it was created with. With a second
+// one, each member that starts later would be locked out.
+Result<void> may_make_authority(const Client& client, const Names& names, Span deadline) {
+    const Resource record = record_of(names);
+    const auto answer = client.get(record, Read::quorum, deadline);
+    if (!answer) return tl::unexpected(answer.error());
+    if (answer->status == 404) return {};
+    if (!answer->ok()) return tl::unexpected(failure_of(*answer, record));
+    return unavailable(
+        "is missing, but the cluster exists; an agent with the CA on its volume recreates the "
+        "Secret within a minute; otherwise restore it from a copy",
+        to_text(authority_secret_of(names)));
+}
+
+}  // namespace
+
+Result<void> ensure_authority(const Client& client, const Names& names, const fs::path& dir,
+                              Span deadline) {
+    const Resource resource = authority_secret_of(names);
+    const auto own = pki::read_authority(dir);
+    if (!own) return tl::unexpected(own.error());
+    auto answer = client.get(resource, Read::quorum, deadline);
+    if (is_silent(answer) && *own) return {};
+    if (answer && answer->status == 404) {
+        if (!*own)
+            if (auto may = may_make_authority(client, names, deadline); !may) return may;
+        // If the Secret was lost, it is created again from the authority on this volume.
+        const auto authority = *own ? Result<Authority>(**own) : pki::make_authority();
+        if (!authority) return tl::unexpected(authority.error());
+        const Json secret = {{"apiVersion", "v1"},
+                             {"kind", "Secret"},
+                             {"type", "Opaque"},
+                             {"metadata",
+                              {{"name", resource.name},
+                               {"namespace", resource.space},
+                               {"labels", labels_of(names)}}},
+                             {"data", data_of(*authority)}};
+        answer = client.create(resource, secret, deadline);
+        if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
+    }
+    const auto in_secret = authority_from(answer, resource);
+    if (!in_secret) return tl::unexpected(in_secret.error());
+    if (!*in_secret) return unavailable("was deleted a moment ago", to_text(resource));
+    return take(dir, *own, **in_secret, resource);
+}
+
+Result<void> take_authority(const Client& client, const Names& names, const fs::path& dir,
+                            Span deadline) {
+    const Resource resource = authority_secret_of(names);
+    const auto in_secret = authority_from(client.get(resource, Read::quorum, deadline), resource);
+    if (!in_secret) return tl::unexpected(in_secret.error());
+    if (!*in_secret)
+        return refused("is missing; the next agent to start recreates it", to_text(resource));
+    const auto own = pki::read_authority(dir);
+    if (!own) return tl::unexpected(own.error());
+    return take(dir, *own, **in_secret, resource);
+}
+
+}  // namespace quorate::kube

@@ -1,0 +1,37 @@
+// The cluster's certificate authority, in a Secret that all agents share. Each agent issues its own
+// certificates with it, so that none has to be distributed and a renewal needs no other program.
+//
+//     secrets NAME-etcd-certs    data."ca.crt", data."ca.key": what signs, and what is trusted
+//                                data."ca-next.key", "ca-former.crt", "ca-former.key",
+//                                "ca-revision": while one authority replaces another, and after it
+//                                (pki/authority.hpp)
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "adapters/pki/authority.hpp"
+#include "adapters/places/pod/client.hpp"
+#include "adapters/places/pod/store.hpp"
+
+namespace quorate::kube {
+
+Resource authority_secret_of(const Names& names);
+
+// `where`: for errors.
+Result<pki::Authority> authority_in(const Json& secret, const std::string& where);
+Json data_of(const pki::Authority& authority);
+
+// Puts the authority into `dir`. The first agent of a cluster creates it. If several create one at
+// once, the first Secret that reaches the API wins. If the directory already has an authority, the
+// API server is only asked whether it was replaced meanwhile, and need not answer (L8). Refused
+// when the Secret has another authority than this directory: members could not connect to each
+// other.
+Result<void> ensure_authority(const Client& client, const Names& names,
+                              const std::filesystem::path& dir, Span deadline = seconds(5));
+
+// The same when the newest authority is required: fails when the API server does not answer.
+Result<void> take_authority(const Client& client, const Names& names,
+                            const std::filesystem::path& dir, Span deadline = seconds(5));
+
+}  // namespace quorate::kube

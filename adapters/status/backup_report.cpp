@@ -1,0 +1,95 @@
+#include "adapters/status/backup_report.hpp"
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
+#include "adapters/metrics/backup.hpp"
+#include "adapters/status/findings.hpp"
+
+namespace quorate::host {
+namespace {
+
+nlohmann::json object_in_report(const std::string& text) {
+    nlohmann::json json = parse_json(text, small_file_max);
+    return json.is_object() ? json : nlohmann::json::object();
+}
+
+const char* backup_state_word(BackupHealth health) {
+    switch (health) {
+        case BackupHealth::starting:
+            return "starting";
+        case BackupHealth::current:
+            return "current";
+        case BackupHealth::failing:
+            return "failing";
+        case BackupHealth::behind:
+            return "behind";
+        case BackupHealth::drill_failed:
+            return "drill-failed";
+    }
+    return "unknown";
+}
+
+}  // namespace
+
+BackupProgress parse_backup_progress(const std::string& text) {
+    const nlohmann::json json = object_in_report(text);
+    return {.json = text,
+            .stored_until = {number_field(json, "/stored_until_us")},
+            .proven_until = {number_field(json, "/proven_until_us")},
+            .drilled_at = {number_field(json, "/drilled_at_us")},
+            .snapshot_at = {number_field(json, "/snapshot_at_us")},
+            .next_snapshot = {number_field(json, "/next_snapshot_us")},
+            .snapshot_bytes = static_cast<std::uint64_t>(number_field(json, "/snapshot_bytes")),
+            .stored_bytes = static_cast<std::uint64_t>(number_field(json, "/stored_bytes")),
+            // Without a failure, a trouble only says what the program is catching up with.
+            .trouble = field(json, "/failures") == 0 ? "" : text_field(json, "/trouble"),
+            .next_step = text_field(json, "/next_step"),
+            .drill_trouble = text_field(json, "/drill_trouble")};
+}
+
+BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,
+                            const std::string& next_step) {
+    nlohmann::json json = object_in_report(progress.json);
+    json["trouble"] = trouble;
+    json["next_step"] = next_step;
+    json["failures"] = 1;
+    return parse_backup_progress(
+        json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
+nlohmann::json backup_json(const BackupReport& report) {
+    using nlohmann::json;
+    json all = object_in_report(report.progress.json);
+    all["running"] = report.running;
+    all.erase("problem");  // the report may come from another pod, and only the agent judges it
+    if (report.problem) {
+        all["problem"] = finding_json(*report.problem);
+        all["problem"]["topic"] = "backup";
+    }
+    if (report.store.empty()) {
+        all["state"] = report.known ? "none" : "unknown";
+        return all;
+    }
+    all["state"] = report.running ? backup_state_word(report.health) : "not-running";
+    all["store"] = report.store;
+    all["continuous"] = report.continuous;
+    all["encrypted"] = report.encrypted;
+    all["signing_key"] = report.signing_key.empty() ? json() : json(report.signing_key);
+    all["age_us"] = report.age ? json(report.age->us) : json();
+    return all;
+}
+
+std::string backup_metrics(const BackupReport& report) {
+    if (!report.running) return {};
+    const BackupProgress& progress = report.progress;
+    metrics::BackupMetrics values;
+    values.snapshot_taken(progress.snapshot_at, progress.snapshot_bytes);
+    values.stored_until(progress.stored_until);
+    values.proven(progress.proven_until);
+    values.drilled(progress.drilled_at, !progress.drill_trouble.empty());
+    values.stored(progress.stored_bytes);
+    return values.text();
+}
+
+}  // namespace quorate::host

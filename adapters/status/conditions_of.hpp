@@ -1,0 +1,35 @@
+// Turns an agent's state into the conditions of its pod:
+//
+//     Member        this replica serves as a voter of its cluster
+//     Quorum        some voter serves linearizable reads, as this agent sees it
+//     ControlPlane  it runs; only where one is configured
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/base/conditions.hpp"
+#include "adapters/status/control_plane_report.hpp"
+#include "adapters/status/problem.hpp"
+#include "core/model/decision.hpp"
+#include "core/model/state.hpp"
+
+namespace quorate::host {
+
+// Input that is not part of the core's state.
+struct ConditionExtras {
+    std::map<std::uint32_t, MemberStatus> latest = {};  // newest answers, by ordinal
+    std::string last_step = {};                         // of the replica, as step_in() says it
+    std::optional<ControlPlaneReport> control_plane = {};
+    std::vector<Problem> problems = {};
+};
+
+std::vector<Condition> conditions_of(const State& state, const ConditionExtras& extras);
+
+// The line of the last rule that moved the replica to another phase, as `explain` prints it; empty:
+// no rule did.
+std::string step_in(const Decision& decision);
+
+}  // namespace quorate::host

@@ -1,0 +1,46 @@
+// An agent's report on itself and on its cluster, as JSON: its part of `quorate status`. `self` is
+// first-hand; `view` is how it sees the rest. The command line merges the answers of all agents
+// (tools/quorate/merge.hpp). docs/reference/status.md lists the fields.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/api/explained.hpp"
+#include "adapters/seed/former_data.hpp"
+#include "adapters/status/backup_report.hpp"
+#include "adapters/status/control_plane_report.hpp"
+#include "adapters/status/problem.hpp"
+#include "core/model/state.hpp"
+#include "core/rules/recovery_plan.hpp"
+
+namespace quorate::host {
+
+// Input that is not part of the core's state.
+struct StatusExtras {
+    std::int32_t etcd_pid = 0;
+    std::map<std::uint32_t, MemberStatus> latest = {};     // newest answers, by ordinal
+    std::optional<Ordinal> authority = {};                 // the replica that holds the lease
+    std::optional<ControlPlaneReport> control_plane = {};  // nullopt: none is configured
+    std::vector<std::string> etcd_trusts = {};             // Outbox::etcd_trusts
+    std::string certificate = {};                          // Certificates::warning
+    std::optional<api::Explained> last_decision = {};
+    FormerData former_data = {};
+    BackupReport backup = {};
+    std::vector<Problem> problems = {};
+    Instant checked = {};      // Health::passed_at
+    bool is_stuck = false;     // the agent; the state is that of its last step
+    bool disk_stalls = false;  // a write to etcd's disk has not ended in time
+    Bytes quota = {};          // quota_in_force
+    std::optional<std::uint32_t> size_reached = {};  // the desired size that was last reached
+};
+
+std::string status_json(const State& state, const StatusExtras& extras);
+
+// `blocked`: the reason why this agent cannot rebuild a cluster; empty: it can.
+std::string plan_json(const RecoveryPlan& plan, const std::string& blocked);
+
+}  // namespace quorate::host

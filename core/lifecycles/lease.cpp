@@ -1,0 +1,106 @@
+#include "core/lifecycles/lease.hpp"
+
+#include <algorithm>
+
+#include "core/facts/evidence.hpp"
+#include "core/lifecycles/table.hpp"
+#include "core/rules/intent.hpp"
+#include "core/rules/space.hpp"
+
+namespace quorate {
+namespace {
+
+bool one_that_stays_serves(const Facts& facts) {
+    return std::any_of(facts.probes.begin(), facts.probes.end(), [&](const auto& probe) {
+        return probe.first.value < facts.desired->replicas && probe.second.status.serves;
+    });
+}
+
+// A replica that is to be removed leaves the work to those that stay. While none of them serves, it
+// does the work itself and admits them, even after SIGTERM: no other agent could.
+bool is_eligible(const State& state) {
+    const Facts& facts = state.facts;
+    const bool leaves = departing(facts) ? one_that_stays_serves(facts) : facts.stop_requested;
+    return facts.unknown_event.empty() && !leaves && serves(facts, facts.settings.self) &&
+           state.replica.phase == ReplicaPhase::serving;
+}
+
+// The agent beside the leader asks first, then the others by ordinal. If two asked at once, they
+// would only conflict.
+Span head_start_of_others(const Facts& facts) {
+    const bool leads = leader_of(facts) == facts.settings.self;
+    const std::int64_t rank = leads ? 0 : 1 + std::int64_t{facts.settings.self.value};
+    return facts.settings.policy.authority_stagger * rank;
+}
+
+bool there_is_work(const State& state) {
+    const AuthorityState& authority = state.authority;
+    return authority.work_since && is_eligible(state) && state.now >= authority.retry_at &&
+           state.now >= *authority.work_since + head_start_of_others(state.facts);
+}
+bool request_is_under_way(const State& state) { return in_flight<AcquireAuthority>(state); }
+bool lease_is_granted(const State& state) { return state.authority.fence.value != 0; }
+bool lease_is_gone(const State& state) { return !lease_is_granted(state); }
+// A change that has begun is finished before authority is given back, unless this agent may make no
+// more decisions.
+bool work_is_under_way(const State& state) {
+    const ClusterPhase phase = state.cluster.phase;
+    const bool changes = phase == ClusterPhase::growing || phase == ClusterPhase::shrinking ||
+                         phase == ClusterPhase::repairing ||
+                         state.change.phase != ChangePhase::idle || space_is_work(state);
+    return (changes && state.facts.unknown_event.empty()) || in_flight<WriteRecord>(state) ||
+           in_flight<ListMembers>(state);
+}
+bool authority_is_unneeded(const State& state) {
+    return !is_eligible(state) || !state.authority.work_since;
+}
+bool release_has_ended(const State& state) { return !in_flight<ReleaseAuthority>(state); }
+
+void acquire(const State& state, Turn<AuthorityState>& turn) {
+    turn.next.retry_at = Instant{};
+    turn.next.fence = Fence{};
+    turn.commands.emplace_back(AcquireAuthority{state.facts.settings.policy.authority_ttl});
+}
+void hold(const State&, Turn<AuthorityState>& turn) { turn.next.retry_at = Instant{}; }
+// The agent that holds the lease now does the work or loses the lease.
+void leave_it_to_others(const State& state, Turn<AuthorityState>& turn) {
+    turn.next.retry_at = state.now + state.facts.settings.policy.authority_ttl;
+}
+void release(const State& state, Turn<AuthorityState>& turn) {
+    turn.next.retry_at = Instant{};
+    turn.commands.emplace_back(ReleaseAuthority{state.authority.fence});
+}
+// Work that waits for another agent stays visible. If this agent asked for the lease again at once,
+// it would do so without end, as fast as the store answers (S21).
+void pause(const State& state, Turn<AuthorityState>& turn) {
+    turn.next.fence = Fence{};
+    turn.next.retry_at = state.now + state.facts.settings.policy.stability_window;
+}
+
+using namespace lifecycle;
+using enum AuthorityPhase;
+using enum RuleId;
+
+// clang-format off
+constexpr Rule<AuthorityState> rules[] = {
+    // id  while      when                   do                  then       because
+    {A01,  without,   there_is_work,         acquire,            acquiring, "cluster-wide work is pending; requests the membership lease"},
+    {wait, acquiring, request_is_under_way},
+    {A02,  acquiring, lease_is_granted,      hold,               holding,   "acquired the membership lease"},
+    {A03,  acquiring, lease_is_gone,         leave_it_to_others, without,   "the lease was not granted; tries again later"},
+    {A05,  holding,   lease_is_gone,         leave_it_to_others, without,   "the membership lease was lost"},
+    {wait, holding,   work_is_under_way},
+    {A04,  holding,   authority_is_unneeded, release,            releasing, "there is no more cluster-wide work for this agent; releases the membership lease"},
+    {A06,  releasing, release_has_ended,     pause,              without,   "finished releasing the membership lease"}
+};
+// clang-format on
+
+}  // namespace
+
+std::optional<Turn<AuthorityState>> turn_authority(const State& state) {
+    return lifecycle::look<rules>(state, state.authority);
+}
+
+std::span<const RuleText> authority_rules() { return lifecycle::texts<rules>; }
+
+}  // namespace quorate

@@ -1,0 +1,129 @@
+// Commands are checked again where they take effect: against the number of replicas that is desired
+// now, the authority that is held now, and the clock (S11, S12). No etcd runs here, so a command
+// that passes a check ends in another way.
+#include "adapters/agent/outbox.hpp"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "adapters/places/machine/record.hpp"
+#include "adapters/places/machine/store.hpp"
+#include "tests/support/temp_dir.hpp"
+
+namespace quorate::host {
+namespace {
+
+constexpr Desired three{3, PodManagement::parallel};
+constexpr Desired one{1, PodManagement::parallel};
+
+// Port 1 of the loopback, on which no process listens.
+Settings alone() {
+    Settings settings;
+    settings.addresses = {{"replica-0", "http://127.0.0.1:1", "http://127.0.0.1:1"}};
+    return settings;
+}
+
+class OutboxChecks : public testing::Test {
+  protected:
+    OutboxChecks() { std::filesystem::create_directories(layout_.cluster()); }
+    ~OutboxChecks() override { tasks_.stop(); }
+
+    void desire(Desired desired) { ASSERT_TRUE(local::write_desired(layout_.desired(), desired)); }
+    std::optional<ClusterRecord> record() const { return *local::read_record(layout_.record()); }
+
+    CommandEnded carry(CommandBody body) {
+        outcome_.reset();
+        const std::vector<Command> commands{
+            {CommandId{++last_}, clock::since_boot(), std::move(body)}};
+        outbox_.release(commands);
+        while (!outcome_)
+            loop_.run_one(seconds(1));
+        return *outcome_;
+    }
+
+    Fence acquire() {
+        const CommandEnded ended = carry(AcquireAuthority{seconds(60)});
+        return std::get<AuthorityGranted>(ended.result).fence;
+    }
+
+    static std::string refused(const CommandEnded& ended) {
+        const auto* refused = std::get_if<Refused>(&ended.outcome);
+        return refused == nullptr ? "" : refused->text;
+    }
+
+    Settings settings_ = alone();
+    Desired assumed_ = three;  // what the core knows
+
+  private:
+    test::TempDir dir_;
+    local::Layout layout_{dir_.path()};
+    AgentConfig config_ = [this] {
+        AgentConfig config;
+        config.places.volume = dir_ / "volume";
+        return config;
+    }();
+    local::FileStore store_{layout_, Ordinal{0}};
+    Loop loop_;
+    Tasks tasks_{loop_, 1};
+    Members members_{
+        settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, std::nullopt, std::nullopt};
+    Prober prober_{loop_, tasks_, members_, settings_, [](const Observation&) {}};
+    Outbox outbox_{loop_,
+                   config_,
+                   settings_,
+                   store_,
+                   tasks_,
+                   members_,
+                   prober_,
+                   {[this](const Observation& seen) {
+                        if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
+                    },
+                    [](Instant) {}, [](const std::string&) {}, [](const std::vector<Ordinal>&) {},
+                    [this] { return std::optional(assumed_); },
+                    [](const std::function<void()>& then) { then(); }, [](const std::string&) {},
+                    [](bool) {}}};
+    std::optional<CommandEnded> outcome_;
+    std::uint64_t last_ = 0;
+};
+
+TEST_F(OutboxChecks, NoMemberIsRemovedForANumberThatIsDesiredNoMore) {
+    desire(one);
+    const RemoveMember remove{Ordinal{0}, MemberId{7}, acquire()};
+    EXPECT_EQ("the desired replica count has changed", refused(carry(remove)));
+    assumed_ = one;
+    EXPECT_NE("the desired replica count has changed", refused(carry(remove)));
+}
+
+TEST_F(OutboxChecks, NothingIsOrderedToBeRebuiltForANumberThatIsDesiredNoMore) {
+    desire(one);
+    WriteRecord write;
+    write.record.revision = RecordRevision{1};
+    write.record.rebuild = Rebuild{Ordinal{0}, {Term{1}, LogIndex{2}}, LogIndex{3}, "token"};
+    EXPECT_EQ("the desired replica count has changed", refused(carry(write)));
+    EXPECT_EQ(std::nullopt, record());
+    assumed_ = one;
+    EXPECT_EQ("", refused(carry(write)));
+    ASSERT_TRUE(record().has_value());
+    EXPECT_EQ("token", record()->rebuild->token);
+}
+
+TEST_F(OutboxChecks, WithoutAuthorityNoMemberIsRemoved) {
+    desire(three);
+    const Fence fence = acquire();
+    const RemoveMember stale{Ordinal{0}, MemberId{7}, Fence{fence.value + 1}};
+    EXPECT_EQ("this agent no longer holds the membership lease", refused(carry(stale)));
+}
+
+TEST_F(OutboxChecks, WhatWasSleptThroughIsNotCarriedOutAnyMore) {
+    desire(three);
+    const Fence fence = acquire();
+    settings_.policy.command_deadline = Span{};  // the deadline passes before a worker runs it
+    EXPECT_EQ("the command's deadline has passed",
+              refused(carry(RemoveMember{Ordinal{0}, MemberId{7}, fence})));
+}
+
+}  // namespace
+}  // namespace quorate::host

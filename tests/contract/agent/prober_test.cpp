@@ -1,0 +1,65 @@
+// What the prober reports of a real etcd, for the probes of its pod and for people.
+#include "adapters/agent/prober.hpp"
+
+#include <gtest/gtest.h>
+
+#include "tests/support/etcd.hpp"
+
+namespace quorate::host {
+namespace {
+
+// An etcd that ends is started again within a quarter of a second. It is not probed before it runs.
+TEST(Prober, WhatAnEtcdSaidBeforeItEndedIsNoWordOfTheNextOne) {
+    etcd::test::Cluster cluster({});
+    const etcd::Endpoint& own = cluster.at(0).endpoint();
+    Settings settings;
+    settings.addresses = {{cluster.at(0).name(), own.peer_url, own.client_url}};
+    Loop loop;
+    Tasks tasks(loop, 1);
+    Members members(settings, own, std::nullopt, std::nullopt);
+    Prober prober(loop, tasks, members, settings, [](const Observation&) {});
+    const auto serves = [&] {
+        const auto own_status = prober.latest().find(0);
+        return own_status != prober.latest().end() && own_status->second.serves;
+    };
+    prober.own_runs(true);
+    prober.probe({Ordinal{0}});
+    while (!serves())
+        loop.run_one(seconds(1));
+    prober.own_runs(false);
+    prober.own_runs(true);
+    EXPECT_FALSE(serves());
+    prober.stop();
+    tasks.stop();
+}
+
+TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
+    etcd::test::Cluster cluster({});
+    const etcd::Endpoint& own = cluster.at(0).endpoint();
+    Settings settings;
+    settings.addresses = {{cluster.at(0).name(), own.peer_url, own.client_url}};
+    settings.policy.probe_period = hours(1);
+    Loop loop;
+    Tasks tasks(loop, 1);
+    Members members(settings, own, std::nullopt, std::nullopt);
+    Prober prober(loop, tasks, members, settings, [](const Observation&) {});
+    const auto sees_a_write = [&](const auto& after_write) {
+        const Revision written =
+            etcd::test::must(cluster.at(0).client().put("a", "1", etcd::test::patience));
+        after_write();
+        return test::eventually([&] {
+            loop.run_one(milliseconds(100));
+            return prober.latest().contains(0) && prober.latest().at(0).revision == written;
+        });
+    };
+    prober.own_runs(true);
+    // The second call finds that the member serves, so the next regular probe is an hour away.
+    for (int call = 0; call < 2; ++call)
+        EXPECT_TRUE(sees_a_write([&] { prober.probe({Ordinal{0}}); }));
+    EXPECT_TRUE(sees_a_write([&] { prober.expect_change(prober.latest().at(0).member_id); }));
+    prober.stop();
+    tasks.stop();
+}
+
+}  // namespace
+}  // namespace quorate::host

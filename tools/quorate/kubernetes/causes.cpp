@@ -1,0 +1,342 @@
+#include "tools/quorate/kubernetes/causes.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <iterator>
+#include <map>
+#include <sstream>
+
+#include "adapters/base/json_field.hpp"
+#include "adapters/places/pod/quantity.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// Kubernetes keeps a container's last exit for ever. Once it runs again, an older one is
+// history.
+constexpr std::int64_t kill_is_recent_seconds = 600;
+
+struct Cause {
+    std::string what;
+    std::string since;  // as the API writes it; empty: unknown
+    std::string step;
+    Words command;
+};
+
+Json condition_named(const Json& object, const std::string& type) {
+    for (const Json& condition : field(object, "/status/conditions"))
+        if (text_field(condition, "/type") == type) return condition;
+    return nullptr;
+}
+
+bool mentions(const std::string& message, const std::string& part) {
+    return message.find(part) != std::string::npos;
+}
+
+// The error with which quorate has ended; empty: there is none. `log`: the end of its output, which
+// the kubelet keeps as the container's termination message.
+std::string last_error_in(std::string log) {
+    constexpr std::string_view start = "quorate: ";
+    while (log.ends_with('\n'))
+        log.pop_back();
+    const std::string line = log.substr(log.rfind('\n') + 1);
+    return line.starts_with(start) ? line.substr(start.size()) : "";
+}
+
+std::string resources_value_of(const std::string& container_name) {
+    return container_name == "control-plane" ? "quorate.controlPlane.resources"
+                                             : "controlPlane.statefulSet.resources";
+}
+
+struct ResourceValue {
+    std::string container;
+    std::string resource;  // "limits.cpu"
+    std::string amount;
+};
+
+// For the step: the next helm upgrade would undo a change that kubectl made.
+std::string kept_in_values(const std::vector<ResourceValue>& values) {
+    std::string text;
+    for (const auto& [name, resource, amount] : values)
+        text +=
+            (text.empty() ? "" : ",") + resources_value_of(name) + "." + resource + "=" + amount;
+    return " now, and keep it in your Helm values (" + text + ")";
+}
+
+void and_then(Words& command, const Words& next) {
+    if (!command.empty()) command.emplace_back("&&");
+    command.insert(command.end(), next.begin(), next.end());
+}
+
+// From "must specify limits.cpu for: control-plane,quorate; requests.cpu for: control-plane".
+std::vector<ResourceValue> values_required_by(const std::string& message) {
+    std::vector<ResourceValue> values;
+    std::istringstream words(message);
+    std::string previous;
+    for (std::string word, containers; words >> word; previous = word) {
+        if (word != "for:" || !(words >> containers)) continue;
+        const std::string resource = mentions(previous, ".") ? previous : "requests." + previous;
+        const bool limit = resource.starts_with("limits.");
+        const char* amount =
+            resource.ends_with("cpu") ? (limit ? "1" : "100m") : (limit ? "4Gi" : "256Mi");
+        for (const char* name : {"quorate", "control-plane"})
+            if (mentions(containers, name)) values.push_back({name, resource, amount});
+    }
+    return values;
+}
+
+class Inquiry {
+  public:
+    explicit Inquiry(const Cluster& cluster) : cluster_(cluster) {
+        std::istringstream words(cluster.spoken().flags);
+        flags_.assign(std::istream_iterator<std::string>(words), {});
+    }
+
+    std::optional<Cause> cause_of(const Pod& pod, bool answers) {
+        if (pod.object.is_null()) return not_created(pod);
+        if (text_field(pod.object, "/spec/nodeName").empty()) return not_scheduled(pod);
+        // The state of the containers is out of date when their node is silent.
+        if (auto cause = answers ? std::nullopt : silent_node(pod)) return cause;
+        for (const char* list : {"/status/initContainerStatuses", "/status/containerStatuses"})
+            for (const Json& state : field(pod.object, list)) {
+                if (auto cause = not_started(pod, state)) return cause;
+                if (auto cause = killed_for_memory(pod, state)) return cause;
+                if (auto cause = crashing(pod, state)) return cause;
+            }
+        return answers ? std::nullopt : not_mounted(pod);
+    }
+
+  private:
+    std::optional<Cause> not_created(const Pod& pod) {
+        const Json event =
+            last_event(cluster_.statefulset(), {"FailedCreate"}, "Pod " + pod.name + " ");
+        if (event.is_null()) return std::nullopt;
+        std::string message = text_field(event, "/message");
+        constexpr std::string_view preamble = "failed error: ";
+        if (const std::size_t at = message.find(preamble); at != std::string::npos)
+            message.erase(0, at + preamble.size());
+        Cause cause{"Kubernetes cannot create the pod: " + message,
+                    text_field(event, "/firstTimestamp"),
+                    "change the Helm values, or the policy named in this message",
+                    by_kubectl({"describe", "statefulset", cluster_.name()})};
+        const std::string sizes =
+            "controlPlane.statefulSet.resources or "
+            "controlPlane.statefulSet.persistence.volumeClaim.size";
+        if (const auto values = values_required_by(message); !values.empty()) {
+            cause.step = "the quota requires resource requests or limits; make this change" +
+                         kept_in_values(values);
+            cause.command = to_set(values);
+        } else if (mentions(message, "exceeded quota")) {
+            cause.step = "raise the namespace's quota, or lower " + sizes;
+            cause.command = by_kubectl({"describe", "resourcequota"});
+        } else if (mentions(message, " usage per ")) {
+            cause.step = "fit " + sizes + " into the namespace's LimitRange";
+            cause.command = by_kubectl({"describe", "limitrange"});
+        } else if (mentions(message, "PodSecurity") || mentions(message, "security context")) {
+            cause.step = "change controlPlane.statefulSet.security to meet this policy";
+        }
+        return cause;
+    }
+
+    std::optional<Cause> not_scheduled(const Pod& pod) {
+        const Json condition = condition_named(pod.object, "PodScheduled");
+        const std::string message = text_field(condition, "/message");
+        // With WaitForFirstConsumer, a claim is also unbound when no node fits for another reason.
+        if (message.empty() || mentions(message, "unbound") || mentions(message, "to bind") ||
+            mentions(message, "VolumeBinding"))
+            if (auto cause = not_bound(pod)) return cause;
+        if (text_field(condition, "/status") != "False") return std::nullopt;
+        const char* step = mentions(message, "Insufficient")
+                               ? "add a node, or lower controlPlane.statefulSet.resources.requests "
+                                 "and delete the pod"
+                           : mentions(message, "volume node affinity") ||
+                                   mentions(message, "PersistentVolume's node")
+                               ? "bring back or uncordon a node that can reach the pod's volume"
+                               : "add or uncordon a node, or change "
+                                 "controlPlane.statefulSet.scheduling and delete the pod";
+        return Cause{"no node can run the pod: " + message.substr(0, message.find(" preemption:")),
+                     text_field(condition, "/lastTransitionTime"), step,
+                     by_kubectl({"describe", "nodes"})};
+    }
+
+    std::optional<Cause> not_bound(const Pod& pod) {
+        const std::string name = "data-" + pod.name;
+        for (const Json& claim : field(fetched("persistentvolumeclaims"), "/items")) {
+            if (text_field(claim, "/metadata/name") != name ||
+                text_field(claim, "/status/phase") != "Pending")
+                continue;
+            Json event = last_event(claim, {"ProvisioningFailed", "FailedBinding"});
+            if (event.is_null()) event = last_event(claim, {"ExternalProvisioning"});
+            const std::string storage_class = text_field(claim, "/spec/storageClassName");
+            return Cause{"the PersistentVolumeClaim " + name + " has no volume" +
+                             (event.is_null() ? "" : ": " + text_field(event, "/message")),
+                         text_field(claim, "/metadata/creationTimestamp"),
+                         storage_class.empty()
+                             ? "mark a StorageClass as the default, or create a PersistentVolume"
+                             : "check that the StorageClass " + storage_class +
+                                   " exists and that its provisioner is running",
+                         by_kubectl({"get", "storageclasses"})};
+        }
+        return std::nullopt;
+    }
+
+    std::optional<Cause> silent_node(const Pod& pod) {
+        const std::string node = text_field(pod.object, "/spec/nodeName");
+        const Json ready = condition_named(fetched("node/" + node), "Ready");
+        if (text_field(ready, "/status") == "True") return std::nullopt;
+        std::string since = text_field(ready, "/lastTransitionTime");
+        if (ready.is_null()) {  // many users may not read nodes
+            const Json event = last_event(pod.object, {});
+            if (text_field(event, "/reason") != "NodeNotReady" ||
+                text_field(condition_named(pod.object, "Ready"), "/status") == "True")
+                return std::nullopt;
+            since = text_field(event, "/lastTimestamp");
+        }
+        if (text_field(ready, "/status") == "False")
+            return Cause{"the node " + node + " is not ready: " + text_field(ready, "/message"),
+                         since, "repair or drain the node", by_kubectl({"describe", "node", node})};
+        return Cause{
+            "the node " + node + " does not answer", since,
+            "bring the node back. Let Kubernetes start the pod elsewhere only if you are sure "
+            "that the node is powered off",
+            by_kubectl({"delete", "pod", pod.name, "--force"})};
+    }
+
+    std::optional<Cause> not_started(const Pod& pod, const Json& state) const {
+        const std::string reason = text_field(state, "/state/waiting/reason");
+        const std::string message = text_field(state, "/state/waiting/message", reason);
+        const std::string since = text_field(pod.object, "/status/startTime");
+        if (mentions(reason, "Image"))
+            return Cause{
+                "the image " + text_field(state, "/image") + " cannot be pulled: " + message, since,
+                "push the image, or correct quorate.image (registry, tag, pullSecrets); then "
+                "delete the pod",
+                by_kubectl({"delete", "pod", pod.name})};
+        if (!reason.ends_with("Error")) return std::nullopt;
+        return Cause{"the container " + text_field(state, "/name") + " cannot start: " + message,
+                     since, "create what is missing, or correct the values and delete the pod",
+                     by_kubectl({"describe", "pod", pod.name})};
+    }
+
+    std::optional<Cause> killed_for_memory(const Pod& pod, const Json& state) const {
+        const bool is_down = field(state, "/state/terminated").is_object();
+        const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
+        if (text_field(last, "/reason") != "OOMKilled") return std::nullopt;
+        const std::string at = text_field(last, "/finishedAt");
+        if (field(state, "/state/running").is_object() &&
+            std::time(nullptr) - seconds_in(at).value_or(0) > kill_is_recent_seconds)
+            return std::nullopt;
+        const std::string name = text_field(state, "/name");
+        std::string limit;
+        for (const Json& one : field(pod.object, "/spec/containers"))
+            if (text_field(one, "/name") == name)
+                limit = text_field(one, "/resources/limits/memory");
+        const std::string what = "the kernel killed the container " + name + " for lack of memory";
+        const auto bytes = kube::parse_quantity(limit);
+        if (!bytes)
+            return Cause{what, at, "request more memory for this container",
+                         by_kubectl({"describe", "pod", pod.name})};
+        const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
+        const std::vector<ResourceValue> raised{{name, "limits.memory", twice}};
+        Words command = to_set(raised);
+        // Only an OrderedReady rollout waits for a pod that is not ready.
+        if (text_field(cluster_.statefulset(), "/spec/podManagementPolicy") != "Parallel" &&
+            text_field(condition_named(pod.object, "Ready"), "/status") != "True")
+            and_then(command, by_kubectl({"delete", "pod", pod.name}));
+        return Cause{what + "; its limit is " + limit, at,
+                     "raise the limit" + kept_in_values(raised), command};
+    }
+
+    std::optional<Cause> crashing(const Pod& pod, const Json& state) const {
+        const bool is_down = field(state, "/state/terminated").is_object();
+        const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
+        const std::string error = last_error_in(text_field(last, "/message"));
+        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff" &&
+            (!is_down || error.empty()))
+            return std::nullopt;
+        const std::string name = text_field(state, "/name");
+        return Cause{"the container " + name + " keeps exiting with code " +
+                         std::to_string(number_field(last, "/exitCode")) +
+                         (error.empty() ? "" : ": " + error),
+                     text_field(condition_named(pod.object, "Ready"), "/lastTransitionTime"),
+                     error.empty() ? "read the end of its log" : "do what that message says",
+                     error.empty()
+                         ? by_kubectl({"logs", pod.name, "--container", name, "--previous"})
+                         : Words()};
+    }
+
+    std::optional<Cause> not_mounted(const Pod& pod) {
+        if (text_field(pod.object, "/status/phase") != "Pending") return std::nullopt;
+        const Json event = last_event(pod.object, {"FailedMount", "FailedAttachVolume"});
+        if (event.is_null()) return std::nullopt;
+        return Cause{"a volume cannot be mounted: " + text_field(event, "/message"),
+                     text_field(event, "/firstTimestamp"),
+                     "make that volume available on the pod's node",
+                     by_kubectl({"describe", "pod", pod.name})};
+    }
+
+    // Null: it cannot be read.
+    const Json& fetched(const std::string& what) {
+        const auto [entry, is_new] = fetched_.try_emplace(what);
+        if (is_new) entry->second = cluster_.get({what}).value_or(Json());
+        return entry->second;
+    }
+
+    // Matches the uid, because Events outlive an earlier object of the same name. No `reasons`:
+    // any.
+    Json last_event(const Json& object, const Words& reasons, const std::string& part = {}) {
+        Json last;
+        for (const Json& event : field(fetched("events"), "/items"))
+            if (field(event, "/involvedObject/uid") == field(object, "/metadata/uid") &&
+                (reasons.empty() ||
+                 std::ranges::count(reasons, text_field(event, "/reason")) > 0) &&
+                mentions(text_field(event, "/message"), part) &&
+                text_field(event, "/lastTimestamp") >= text_field(last, "/lastTimestamp"))
+                last = event;
+        return last;
+    }
+
+    Words by_kubectl(Words words) const {
+        words.insert(words.begin(), "kubectl");
+        words.insert(words.end(), flags_.begin(), flags_.end());
+        return words;
+    }
+
+    // Not by helm: a release does not record where its chart came from.
+    Words to_set(const std::vector<ResourceValue>& values) const {
+        Words words;
+        for (auto [name, resource, amount] : values) {
+            resource[resource.find('.')] = '=';
+            and_then(words, by_kubectl({"set", "resources", "statefulset", cluster_.name(),
+                                        "--containers=" + name, "--" + resource + "=" + amount}));
+        }
+        return words;
+    }
+
+    const Cluster& cluster_;
+    Words flags_;
+    std::map<std::string, Json> fetched_;
+};
+
+}  // namespace
+
+void add_causes(const Cluster& cluster, Json& picture) {
+    Inquiry inquiry(cluster);
+    for (std::size_t i = 0; i < cluster.pods().size(); ++i) {
+        const Pod& pod = cluster.pods()[i];
+        const bool answers = picture["pods"][i]["answers"] == true;
+        const auto cause = inquiry.cause_of(pod, answers);
+        if (!cause) continue;
+        picture["status"]["problems"].push_back(
+            {{"topic", "replica"},
+             {"replica", pod.ordinal.value},
+             {"since_us", seconds_in(cause->since).value_or(0) * 1'000'000},
+             {"what", cause->what},
+             {"doing",
+              answers ? "the agent is running again" : "waits for Kubernetes to run the pod"},
+             {"step", cause->step},
+             {"command", cause->command}});
+    }
+}
+
+}  // namespace quorate::cli::kubectl

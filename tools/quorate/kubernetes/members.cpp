@@ -1,0 +1,76 @@
+// kubectl quorate members: etcd's member list beside the cluster record, and where they differ.
+#include <iostream>
+#include <map>
+
+#include "adapters/places/pod/store.hpp"
+#include "core/model/record.hpp"
+#include "tools/quorate/kubernetes/roster.hpp"
+#include "tools/quorate/kubernetes/verbs.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/remote/cluster.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// The image has etcdctl, and the chart sets its certificates in the environment. etcdctl fails when
+// a flag and a variable set the same option.
+const Words list_members = {"etcdctl", "--endpoints=https://127.0.0.1:2379", "member", "list",
+                            "--write-out=json"};
+
+// Without a quorum no member answers a linearizable request, and etcdctl gives up after five
+// seconds.
+Failure in_time(Failure failure) {
+    if (failure.what.find("context deadline exceeded") == std::string::npos) return failure;
+    return {FailureKind::unavailable,
+            "etcd did not list its members in time, so quorum may be lost; see quorate status",
+            failure.where};
+}
+
+// The member list that a quorum confirms: etcdctl asks linearizably, so any member can answer.
+Result<Json> list_of(const Cluster& cluster) {
+    Failure last{FailureKind::unavailable, "there is no pod to query", cluster.name()};
+    for (const Pod& pod : cluster.pods()) {
+        auto text = cluster.exec(pod, list_members);
+        if (text) {
+            Json json = json_in(*text);
+            if (json.is_object() && json.contains("members")) return json["members"];
+            last = {FailureKind::refused, "etcdctl did not print a member list", pod.name};
+        } else if (pod.object.is_object()) {
+            last = in_time(text.error());
+        }
+    }
+    return tl::unexpected(last);
+}
+
+Result<std::optional<ClusterRecord>> record_of(const Cluster& cluster) {
+    const kube::Names names{cluster.name(), cluster.space()};
+    auto object = cluster.get({"configmap", kube::record_of(names).name});
+    if (!object) return tl::unexpected(object.error());
+    return kube::record_in(*object, names);
+}
+
+Exit members(const CommonArguments& arguments) {
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    const auto record = record_of(*cluster);
+    if (!record) return print_failure(record.error(), cluster->spoken());
+    const auto list = list_of(*cluster);
+    const Json roster = roster_of(cluster->name(), list ? *list : Json(), **record);
+    if (!printed(arguments, roster)) std::cout << render_roster(roster) << std::flush;
+    // The record alone is useful too: a recovery is based on it.
+    if (!list) return print_failure(list.error(), cluster->spoken());
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_members(const Verb& program) {
+    auto arguments = std::make_shared<CommonArguments>();
+    const Verb verb =
+        program.add_verb("members", "compares etcd's member list with the cluster record");
+    add_target(verb, *arguments);
+    add_formats(verb, *arguments, Formats::machine);
+    verb.runs([arguments] { return members(*arguments); });
+}
+
+}  // namespace quorate::cli::kubectl

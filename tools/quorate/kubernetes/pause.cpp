@@ -1,0 +1,109 @@
+// kubectl quorate pause and resume. Agents take zero desired replicas for a pause: no member is
+// removed, and data stays. An annotation of the StatefulSet, written in the same call, keeps the
+// earlier number of replicas.
+#include <iostream>
+
+#include "core/base/limits.hpp"
+#include "tools/quorate/kubernetes/pause.hpp"
+#include "tools/quorate/kubernetes/restore_order.hpp"
+#include "tools/quorate/kubernetes/verbs.hpp"
+#include "tools/quorate/ordered_restore.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/remote/cluster.hpp"
+
+namespace quorate::cli::kubectl {
+
+std::string loses_data(const Json& statefulset) {
+    const Json& spec = statefulset["spec"];
+    if (spec.value("/persistentVolumeClaimRetentionPolicy/whenScaled"_json_pointer, "") == "Delete")
+        return "its PersistentVolumeClaims would be deleted with the pods "
+               "(persistentVolumeClaimRetentionPolicy.whenScaled); set that to Retain first";
+    for (const Json& volume : spec.value("/template/spec/volumes"_json_pointer, Json::array()))
+        if (volume["name"] == "data" &&
+            (volume.contains("emptyDir") || volume.contains("ephemeral")))
+            return "its pods have no PersistentVolumeClaims, so their data would be lost; save a "
+                   "snapshot, then reinstall with "
+                   "controlPlane.statefulSet.persistence.volumeClaim.enabled: true";
+    return {};
+}
+
+std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
+    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
+                                 .value(replicas_before_pause, "");
+    static_assert(limits::replicas_max < 10, "one digit");
+    if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
+    return static_cast<std::uint32_t>(text[0] - '0');
+}
+
+namespace {
+
+struct ResumeArguments : CommonArguments {
+    std::optional<std::uint32_t> replicas;
+};
+
+Exit pause(const CommonArguments& arguments) {
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    if (cluster->replicas() == 0) {
+        std::cout << cluster->name() << " is already paused" << std::endl;
+        return Exit::ok;
+    }
+    if (const std::string why = loses_data(cluster->statefulset()); !why.empty())
+        return fail(Exit::refused, cluster->name() + " cannot be paused: " + why);
+    const auto scaled = cluster->scale(
+        cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
+    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
+    std::cout << cluster->name() << " is pausing: its " << cluster->replicas()
+              << " replicas will stop, but members and data are kept; resume with "
+              << cluster->command("resume") << std::endl;
+    return Exit::ok;
+}
+
+Exit resume(const ResumeArguments& arguments) {
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    const auto order = unfinished_order(*cluster);
+    if (cluster->replicas() > 0) {
+        std::cout << cluster->name() << " is not paused: " << cluster->replicas()
+                  << " replicas are desired" << std::endl;
+        if (order)
+            std::cout << "the restore of " << order->snapshot << " is unfinished; see "
+                      << cluster->command("status") << std::endl;
+        return Exit::ok;
+    }
+    const auto replicas =
+        arguments.replicas ? arguments.replicas : remembered_in(cluster->statefulset());
+    if (!replicas)
+        return fail(
+            Exit::usage,
+            cluster->name() +
+                " was not paused by this command; pass the previous replica count with --replicas "
+                "(see kubectl quorate members): a lower count would remove members");
+    const auto scaled =
+        cluster->scale(cluster->statefulset(), *replicas,
+                       {{replicas_before_pause, nullptr}, {restore_annotation, nullptr}});
+    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
+    if (order)
+        std::cout << "cancelled the unfinished restore of " << order->snapshot << "; "
+                  << cluster->name() << " keeps its current data" << std::endl;
+    std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_pause(const Verb& program) {
+    auto arguments = std::make_shared<ResumeArguments>();
+    const Verb pausing = program.add_verb("pause", "stops all replicas; members and data are kept");
+    add_target(pausing, *arguments);
+    pausing.runs([arguments] { return pause(*arguments); });
+    const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");
+    add_target(resuming, *arguments);
+    resuming
+        .add_option("--replicas", arguments->replicas,
+                    "number of replicas to start; default: as many as before the pause")
+        .in_range(1U, limits::replicas_max);
+    resuming.runs([arguments] { return resume(*arguments); });
+}
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,92 @@
+// kubectl quorate policy: changes OrderedReady to Parallel or back, while every pod runs on. It
+// shows the plan first, and carries it out with the token of exactly that plan.
+#include <iostream>
+
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/kubernetes/policy.hpp"
+#include "tools/quorate/kubernetes/replace.hpp"
+#include "tools/quorate/kubernetes/verbs.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+struct PolicyArguments : CommonArguments {
+    std::string policy;  // "parallel" or "ordered"
+    std::string token;   // empty: only the plan
+    std::string save = ".";
+    std::string wait = "2m";
+};
+
+std::string in_kubernetes(const std::string& policy) {
+    return policy == "parallel" ? "Parallel" : "OrderedReady";
+}
+
+void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
+                const std::vector<Kept>& kept) {
+    const std::string policy = in_kubernetes(arguments.policy);
+    std::cout << cluster.name() << " will change from "
+              << cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") << " to "
+              << policy << ":\n"
+              << "  1. the StatefulSet is saved to a file in " << arguments.save << "\n"
+              << "  2. it is deleted, but its pods are not\n"
+              << "  3. it is created again with " << policy << ", and adopts the pods\n"
+              << "  4. these pods are checked to confirm that none was replaced or restarted:";
+    for (const Kept& one : kept)
+        std::cout << " " << one.name;
+    std::cout << "\nThen set controlPlane.statefulSet.scheduling.podManagementPolicy: " << policy
+              << " in the release's values:\n"
+                 "with the old value, the next helm upgrade will fail.\n"
+              << "To apply this plan:\n  " << cluster.command("policy " + arguments.policy)
+              << " --apply " << policy_token(cluster.statefulset(), policy) << std::endl;
+}
+
+Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments) {
+    const auto wait = duration_of("--wait", arguments.wait);
+    if (!wait) return Exit::usage;
+    const std::string policy = in_kubernetes(arguments.policy);
+    if (arguments.token != policy_token(cluster.statefulset(), policy))
+        return fail(Exit::refused, "the token does not match the current plan; run " +
+                                       cluster.command("policy " + arguments.policy) + " again");
+    const auto replacement =
+        prepare_replacement(cluster, made_again(cluster.statefulset(), policy), arguments.save);
+    return replacement ? replace_statefulset(cluster, *replacement, *wait) : replacement.error();
+}
+
+Exit policy(const PolicyArguments& arguments) {
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    const std::string policy = in_kubernetes(arguments.policy);
+    if (cluster->statefulset().value("/spec/podManagementPolicy"_json_pointer, "") == policy) {
+        std::cout << cluster->name() << " has " << policy << " already" << std::endl;
+        return Exit::ok;
+    }
+    if (const std::string refusal = policy_refusal(cluster->statefulset()); !refusal.empty())
+        return fail(Exit::refused, cluster->name() + ": " + refusal);
+    const std::vector<Kept> kept = kept_in(objects_of(cluster->pods()));
+    if (!arguments.token.empty()) return apply_policy(*cluster, arguments);
+    print_plan(*cluster, arguments, kept);
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_policy(const Verb& program) {
+    auto arguments = std::make_shared<PolicyArguments>();
+    const Verb verb = program.add_verb(
+        "policy", "changes the StatefulSet's podManagementPolicy; pods keep running");
+    for (const char* name : {"parallel", "ordered"}) {
+        const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
+        add_target(to, *arguments);
+        to.add_option("--apply", arguments->token, "token of the plan to carry out");
+        to.add_option("--save", arguments->save, "directory for a copy of the StatefulSet")
+            .show_default();
+        to.add_option("--wait", arguments->wait, "how long to wait for the Kubernetes controllers")
+            .show_default();
+        to.runs([arguments, name] {
+            arguments->policy = name;
+            return policy(*arguments);
+        });
+    }
+}
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,331 @@
+#include "tools/quorate/remote/cluster.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <future>
+#include <iostream>
+#include <set>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/replica_name.hpp"
+#include "core/base/limits.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/print/json_text.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// Names from the chart (deploy/chart/templates/_helpers.tpl, statefulset.yaml).
+constexpr const char* labels = "app.kubernetes.io/name=quorate,app.kubernetes.io/component=agent";
+constexpr const char* container = "quorate";
+
+// Not kubectl's --cluster: the verbs that read a store have an option of that name.
+constexpr std::array passed_on = {"--context", "--kubeconfig", "--user", "--as", "--as-group"};
+
+std::string bare(std::string name) {
+    for (const std::string_view kind :
+         {"statefulset/", "statefulsets/", "sts/", "statefulset.apps/", "statefulsets.apps/"})
+        if (name.starts_with(kind)) return name.substr(kind.size());
+    return name;
+}
+
+std::optional<Ordinal> ordinal_of(const std::string& pod, const std::string& statefulset) {
+    const auto parsed = parse_replica_name(pod);
+    if (!parsed || parsed->set != statefulset) return std::nullopt;
+    return parsed->ordinal.value < limits::replicas_max ? std::optional(parsed->ordinal)
+                                                        : std::nullopt;
+}
+
+std::string names_of(const Json& list) {
+    std::string names;
+    for (const Json& item : list)
+        names += (names.empty() ? "" : ", ") + item["metadata"]["name"].get<std::string>();
+    return names;
+}
+
+std::string selector_of(const Json& statefulset) {
+    const Json labelled =
+        statefulset.value("/spec/selector/matchLabels"_json_pointer, Json::object());
+    std::string text;
+    for (const auto& [key, value] : labelled.items())
+        text += (text.empty() ? "" : ",") + key + "=" + value.get<std::string>();
+    return text;
+}
+
+std::string program_of(const CommonArguments& arguments) {
+    if (!arguments.program.empty()) return arguments.program;
+    const char* named = std::getenv("KUBECTL");
+    return named != nullptr && *named != '\0' ? named : "kubectl";
+}
+
+void add_target_as(const std::string& name, const Verb& verb, CommonArguments& arguments) {
+    verb.add_option(name, arguments.name,
+                    "name of the StatefulSet, as [statefulset/]NAME; optional if the namespace has "
+                    "only one that runs Quorate");
+    verb.add_option(
+        "-n,--namespace",
+        [&arguments](const std::string& value) {
+            arguments.passed.emplace_back("--namespace", value);
+        },
+        "same as in kubectl");
+    for (const char* flag : passed_on)
+        verb.add_option(
+            flag,
+            [&arguments, flag](const std::string& value) {
+                arguments.passed.emplace_back(flag, value);
+            },
+            "same as in kubectl");
+    verb.add_option("--kubectl", arguments.program,
+                    "kubectl binary; default: $KUBECTL, then kubectl from PATH");
+    verb.add_option(arguments.timeout_flag, arguments.timeout, "timeout for each kubectl call")
+        .show_default();
+}
+
+}  // namespace
+
+void add_target(const Verb& verb, CommonArguments& arguments) {
+    add_target_as("name", verb, arguments);
+}
+
+void add_target_by_flag(const Verb& verb, CommonArguments& arguments) {
+    add_target_as("--statefulset", verb, arguments);
+}
+
+void add_formats(const Verb& verb, CommonArguments& arguments, Formats formats) {
+    if (formats == Formats::machine_and_wide)
+        verb.add_option("-o,--output", arguments.output, "json, yaml or wide")
+            .one_of({"json", "wide", "yaml"});
+    else
+        verb.add_option("-o,--output", arguments.output, "json or yaml").one_of({"json", "yaml"});
+}
+
+bool printed(const CommonArguments& arguments, const Json& json) {
+    if (arguments.output == "json")
+        std::cout << json_lines(json) << std::endl;
+    else if (arguments.output == "yaml")
+        std::cout << as_yaml(json) << std::flush;
+    else
+        return false;
+    return true;
+}
+
+Exit print_failure(const Failure& failure, const Spoken& spoken) {
+    const Exit exit = failure.kind == FailureKind::refused       ? Exit::refused
+                      : failure.kind == FailureKind::unavailable ? Exit::unreachable
+                                                                 : Exit::failed;
+    return fail(exit, in_kubectls_words(text_of(failure), spoken));
+}
+
+std::string silence_of(const PodReply& reply, const Spoken& spoken) {
+    return reply.pod.name +
+           " does not answer: " + in_kubectls_words(reply.said.error().what, spoken);
+}
+
+// --- Finding it ----------------------------------------------------------------------------------
+
+tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
+    Cluster cluster;
+    const auto timeout = duration_of(arguments.timeout_flag, arguments.timeout);
+    if (!timeout) return tl::unexpected(Exit::usage);
+    cluster.timeout_ = *timeout;
+    cluster.kubectl_ = {program_of(arguments)};
+    for (const auto& [flag, value] : arguments.passed) {
+        cluster.kubectl_.insert(cluster.kubectl_.end(), {flag, value});
+        cluster.spoken_.flags += " " + flag + " " + value;
+    }
+    auto listed = cluster.get({"statefulsets", "--selector", labels});
+    cluster.spoken_.name = bare(arguments.name);
+    if (!listed && listed.error().kind == FailureKind::refused &&
+        listed.error().where == cluster.kubectl_.front())
+        return tl::unexpected(fail(Exit::usage, listed.error()));  // kubectl cannot be run
+    if (!listed) return tl::unexpected(print_failure(listed.error(), cluster.spoken_));
+    const Json& all = (*listed)["items"];
+    std::optional<Json> found;
+    for (const Json& one : all)
+        if (arguments.name.empty() ? all.size() == 1
+                                   : one["metadata"]["name"] == bare(arguments.name))
+            found = one;
+    if (!found) {
+        const std::string there = all.empty()
+                                      ? "this namespace has none; choose another with --namespace"
+                                      : "available: " + names_of(all);
+        return tl::unexpected(fail(
+            Exit::usage, arguments.name.empty()
+                             ? "specify a Quorate StatefulSet: " + there
+                             : bare(arguments.name) + " is not a Quorate StatefulSet: " + there));
+    }
+    cluster.statefulset_ = std::move(*found);
+    cluster.name_ = cluster.spoken_.name = cluster.statefulset_["metadata"]["name"];
+    auto pods = cluster.pods_now();
+    if (!pods) return tl::unexpected(print_failure(pods.error(), cluster.spoken_));
+    cluster.pods_ = std::move(*pods);
+    return cluster;
+}
+
+std::uint32_t Cluster::replicas() const {
+    return statefulset_.value("/spec/replicas"_json_pointer, std::uint32_t{1});
+}
+
+Result<std::vector<Pod>> Cluster::pods_now() const {
+    auto listed = get({"pods", "--selector", selector_of(statefulset_)});
+    if (!listed) return tl::unexpected(listed.error());
+    std::vector<Pod> pods;
+    for (std::uint32_t i = 0; i < std::min(replicas(), limits::replicas_max); ++i)
+        pods.push_back({Ordinal{i}, name_ + "-" + std::to_string(i), nullptr});
+    for (const Json& object : (*listed)["items"]) {
+        const std::string pod_name = object["metadata"]["name"];
+        const auto ordinal = ordinal_of(pod_name, name_);
+        if (!ordinal) continue;
+        const auto known = std::find_if(pods.begin(), pods.end(),
+                                        [&](const Pod& pod) { return pod.ordinal == *ordinal; });
+        if (known != pods.end())
+            known->object = object;
+        else
+            pods.push_back({*ordinal, pod_name, object});
+    }
+    std::sort(pods.begin(), pods.end(),
+              [](const Pod& a, const Pod& b) { return a.ordinal < b.ordinal; });
+    return pods;
+}
+
+Result<void> Cluster::refresh() {
+    auto object = get({"statefulset", name_});
+    if (!object) return tl::unexpected(object.error());
+    statefulset_ = std::move(*object);
+    auto listed = pods_now();
+    if (!listed) return tl::unexpected(listed.error());
+    pods_ = std::move(*listed);
+    return {};
+}
+
+Result<Json> Cluster::statefulset_now() const {
+    auto text = kubectl({"get", "statefulset", name_, "--ignore-not-found", "--output", "json"});
+    if (!text) return tl::unexpected(text.error());
+    if (text->empty()) return Json();
+    Json json = json_in(*text);
+    if (!json.is_object()) return refused("did not print JSON", "kubectl get");
+    return json;
+}
+
+namespace {
+
+Result<std::string> said(Result<Ran> ran, const std::string& pod) {
+    if (!ran) return tl::unexpected(ran.error());
+    if (ran->status != 0) return tl::unexpected(failure_in(ran->err, pod));
+    return std::move(ran->out);
+}
+
+}  // namespace
+
+// --- Calls ---------------------------------------------------------------------------------------
+
+Result<Ran> Cluster::run(Words words, const std::string& input, int out) const {
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    return kubectl::run({.command = words, .input = input, .out = out}, timeout_);
+}
+
+Result<std::string> Cluster::kubectl(Words words, const std::string& input) const {
+    const std::string where = "kubectl " + words.front();
+    auto ran = run(std::move(words), input, -1);
+    if (!ran) return tl::unexpected(ran.error());
+    if (ran->status != 0) return tl::unexpected(failure_in(ran->err, where));
+    return std::move(ran->out);
+}
+
+Result<Json> Cluster::get(Words words) const {
+    words.insert(words.begin(), "get");
+    words.insert(words.end(), {"--output", "json"});
+    auto text = kubectl(std::move(words));
+    if (!text) return tl::unexpected(text.error());
+    Json json = json_in(*text);
+    if (!json.is_object()) return refused("did not print JSON", "kubectl get");
+    return json;
+}
+
+Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) const {
+    Words words{"exec", pod.name, "--container", container};
+    if (reads) words.push_back("--stdin");
+    words.push_back("--");
+    words.insert(words.end(), command.begin(), command.end());
+    return words;
+}
+
+Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
+                                  std::optional<Span> deadline) const {
+    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
+        return unavailable(trouble, pod.name);
+    Words words = exec_words(pod, command, false);
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    return said(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
+                pod.name);
+}
+
+Failure Cluster::become(const Pod& pod, const Words& command) const {
+    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
+        return {FailureKind::unavailable, trouble, pod.name};
+    Words words = exec_words(pod, command, false);
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    std::vector<char*> arguments;
+    for (std::string& word : words)
+        arguments.push_back(word.data());
+    arguments.push_back(nullptr);
+    ::execvp(arguments.front(), arguments.data());
+    return {FailureKind::refused, std::generic_category().message(errno), words.front()};
+}
+
+Words Cluster::exec_command(const Pod& pod, const Words& command) const {
+    Words words = exec_words(pod, command, true);
+    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
+    return words;
+}
+
+Result<std::string> Cluster::send(const Pod& pod, const Words& command,
+                                  const std::filesystem::path& file, Span deadline) const {
+    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
+        return unavailable(trouble, pod.name);
+    const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    if (in.get() < 0) return failed("open", errno, file);
+    return said(kubectl::run({.command = exec_command(pod, command), .in = in.get()}, deadline),
+                pod.name);
+}
+
+Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t port) const {
+    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
+        return unavailable(trouble, pod.name);
+    Words words = kubectl_;
+    words.insert(words.end(), {"port-forward", "--address", "127.0.0.1", "pod/" + pod.name,
+                               ":" + std::to_string(port)});
+    return Forward::start(words, timeout_);
+}
+
+Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
+                            const Json& annotations) const {
+    const Json patch = {{"metadata",
+                         {{"resourceVersion", statefulset["metadata"]["resourceVersion"]},
+                          {"annotations", annotations}}},
+                        {"spec", {{"replicas", replicas}}}};
+    const auto text = kubectl({"patch", "statefulset", name_, "--type", "merge", "--patch",
+                               json_line(patch), "--output", "json"});
+    if (!text) return tl::unexpected(text.error());
+    return json_in(*text);
+}
+
+std::vector<PodReply> Cluster::exec_everywhere(const Words& command) const {
+    // In parallel: nodes that hang delay this by one deadline, not by one each.
+    std::vector<std::future<Result<std::string>>> asked;
+    for (const Pod& pod : pods_)
+        asked.push_back(
+            std::async(std::launch::async, [this, &pod, &command] { return exec(pod, command); }));
+    std::vector<PodReply> replies;
+    for (std::size_t i = 0; i < pods_.size(); ++i)
+        replies.push_back({pods_[i], asked[i].get()});
+    return replies;
+}
+
+}  // namespace quorate::cli::kubectl

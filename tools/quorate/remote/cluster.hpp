@@ -1,0 +1,118 @@
+// One StatefulSet of Quorate, reached through kubectl with the caller's rights and kubeconfig:
+// objects by `kubectl get`, agents by `kubectl exec` of the verbs in the image.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/quorate/remote/child.hpp"
+#include "tools/quorate/remote/forward.hpp"
+#include "tools/quorate/remote/words.hpp"
+
+namespace quorate::cli::kubectl {
+
+using Json = nlohmann::json;
+using Words = std::vector<std::string>;
+
+// Arguments of every verb: the StatefulSet, how to reach it, and the output format.
+struct CommonArguments {
+    std::string name;     // of the StatefulSet; empty: the only one of the namespace
+    std::string program;  // kubectl; empty: $KUBECTL, or the one in PATH
+    std::string timeout = "20s";
+    std::string timeout_flag = "--timeout";  // another name, if the verb needs this one
+    std::string output;
+    std::vector<std::pair<std::string, std::string>> passed;  // flags that kubectl gets as they are
+};
+
+// NAME, and the flags of kubectl that lead to another cluster, user or namespace.
+void add_target(const Verb& verb, CommonArguments& arguments);
+// The same with --statefulset NAME, for a verb with other names.
+void add_target_by_flag(const Verb& verb, CommonArguments& arguments);
+// -o json|yaml, and -o wide where there are more columns.
+enum class Formats { machine, machine_and_wide };
+void add_formats(const Verb& verb, CommonArguments& arguments, Formats formats);
+// Prints JSON or YAML when that was requested. False: the caller prints text for people.
+bool printed(const CommonArguments& arguments, const Json& json);
+
+struct Pod {
+    Ordinal ordinal;
+    std::string name;
+    Json object;  // null: there is none
+};
+
+// The output of the program in one pod, or why there is none.
+struct PodReply {
+    Pod pod;
+    Result<std::string> said;
+};
+
+class Cluster {
+  public:
+    // Finds the StatefulSet and its pods. Otherwise prints the error and returns the exit code.
+    static tl::expected<Cluster, Exit> find(const CommonArguments& arguments);
+
+    const std::string& name() const { return name_; }
+    const Json& statefulset() const { return statefulset_; }
+    std::string space() const { return statefulset_["metadata"]["namespace"]; }
+    std::uint32_t replicas() const;
+    // One for every replica that is desired or has a pod.
+    const std::vector<Pod>& pods() const { return pods_; }
+    const Spoken& spoken() const { return spoken_; }
+    std::string command(const std::string& verb) const {
+        return "kubectl quorate " + verb + " " + name_ + spoken_.flags;
+    }
+
+    Result<Json> get(Words words) const;
+    Result<std::string> kubectl(Words words, const std::string& input = {}) const;
+    // Runs a program of the image in the agent's container. Its stdout goes to `out`, if that is
+    // given. `deadline`: instead of the timeout of each call.
+    Result<std::string> exec(const Pod& pod, const Words& command, int out = -1,
+                             std::optional<Span> deadline = {}) const;
+    // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
+    // when that is not possible.
+    Failure become(const Pod& pod, const Words& command) const;
+    // The whole command line of an exec that passes on its standard input.
+    Words exec_command(const Pod& pod, const Words& command) const;
+    // As exec; the program reads the file as its standard input, and has this much time.
+    Result<std::string> send(const Pod& pod, const Words& command,
+                             const std::filesystem::path& file, Span deadline) const;
+    // A port of a pod on this machine, as long as the object exists.
+    Result<std::unique_ptr<Forward>> forward(const Pod& pod, std::uint16_t port) const;
+    // Sets the number of replicas and these annotations in one step. Refused: the StatefulSet was
+    // changed since `statefulset` was read. Returns it as it is then.
+    Result<Json> scale(const Json& statefulset, std::uint32_t replicas,
+                       const Json& annotations) const;
+    // The same in all pods in parallel. A pod that cannot be asked has the reason instead.
+    std::vector<PodReply> exec_everywhere(const Words& command) const;
+    // Reads the objects again. Null: there is no such object.
+    Result<Json> statefulset_now() const;
+    Result<std::vector<Pod>> pods_now() const;
+    Result<void> refresh();  // updates statefulset() and pods()
+
+  private:
+    Cluster() = default;
+    Result<Ran> run(Words words, const std::string& input, int out) const;
+    Words exec_words(const Pod& pod, const Words& command, bool reads) const;
+
+    Words kubectl_;  // with the flags that are passed on
+    Span timeout_{};
+    Json statefulset_;
+    std::string name_;
+    Spoken spoken_;
+    std::vector<Pod> pods_;
+};
+
+// The line to print for a replica that did not answer.
+std::string silence_of(const PodReply& reply, const Spoken& spoken);
+
+// Prints why a call failed and returns the exit code: there was no answer, or it was refused.
+Exit print_failure(const Failure& failure, const Spoken& spoken);
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,85 @@
+#include "tools/quorate/remote/forward.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <csignal>
+
+#include "tools/quorate/remote/words.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// What it prints until a whole line is there, or it ends, or the time is over.
+std::string first_line(int from, Span deadline) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(deadline.us);
+    std::string text;
+    while (text.find('\n') == std::string::npos) {
+        const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+            until - std::chrono::steady_clock::now());
+        pollfd waiting{from, POLLIN, 0};
+        if (left.count() <= 0) return text;
+        if (::poll(&waiting, 1, static_cast<int>(left.count())) < 0 && errno != EINTR) return text;
+        char buffer[512];
+        const ssize_t size = waiting.revents == 0 ? -1 : ::read(from, buffer, sizeof buffer);
+        if (size == 0) return text;
+        if (size > 0) text.append(buffer, static_cast<std::size_t>(size));
+    }
+    return text;
+}
+
+// Of "Forwarding from 127.0.0.1:40123 -> 2379"; 0: it says something else.
+std::uint16_t port_in(const std::string& line) {
+    const std::string before = "Forwarding from 127.0.0.1:";
+    std::uint16_t port = 0;
+    if (line.starts_with(before))
+        std::from_chars(line.data() + before.size(), line.data() + line.size(), port);
+    return port;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command, Span deadline) {
+    int ends[2];
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+        return refused("cannot create a pipe for its output", command.front());
+    std::vector<char*> arguments;
+    for (std::string& word : command)
+        arguments.push_back(word.data());
+    arguments.push_back(nullptr);
+    posix_spawn_file_actions_t actions;
+    ::posix_spawn_file_actions_init(&actions);
+    for (const int output : {STDOUT_FILENO, STDERR_FILENO})
+        ::posix_spawn_file_actions_adddup2(&actions, ends[1], output);
+    pid_t pid = 0;
+    const int error =
+        ::posix_spawnp(&pid, command.front().c_str(), &actions, nullptr, arguments.data(), environ);
+    ::posix_spawn_file_actions_destroy(&actions);
+    ::close(ends[1]);
+    if (error != 0) {
+        ::close(ends[0]);
+        return refused("cannot be started", command.front());
+    }
+    std::unique_ptr<Forward> forward(new Forward(pid, ends[0]));
+    const std::string said = first_line(ends[0], deadline);
+    forward->port_ = port_in(said);
+    if (forward->port_ == 0) {
+        if (said.empty()) return unavailable("timed out", "kubectl port-forward");
+        return tl::unexpected(failure_in(said, "kubectl port-forward"));
+    }
+    return forward;
+}
+
+Forward::~Forward() {
+    ::kill(pid_, SIGTERM);
+    while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+    }
+}
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,92 @@
+#include "tools/quorate/remote/forwarded_member.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/base/base64.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/pki/signing_key.hpp"
+#include "adapters/places/pod/pki.hpp"
+#include "adapters/places/pod/store.hpp"
+#include "tools/quorate/print/json_text.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+constexpr std::uint16_t client_port = 2379;
+
+bool is_ready(const Pod& pod) {
+    const Json none = Json::array();
+    const Json conditions =
+        pod.object.is_object() ? pod.object.value("/status/conditions"_json_pointer, none) : none;
+    return std::any_of(conditions.begin(), conditions.end(), [](const Json& condition) {
+        return condition.value("type", "") == "Ready" && condition.value("status", "") == "True";
+    });
+}
+
+Result<void> write_authority(const Cluster& cluster, const std::filesystem::path& to) {
+    const std::string name = cluster.name() + "-etcd-certs";
+    const auto secret = cluster.get({"secret", name});
+    if (!secret) return tl::unexpected(secret.error());
+    const auto authority = kube::authority_in(*secret, "secret " + name);
+    if (!authority) return tl::unexpected(authority.error());
+    if (auto made = make_directory(to); !made) return made;
+    if (auto written = replace_file(to / "ca.crt", authority->certificates); !written)
+        return written;
+    return replace_file(to / "ca.key", authority->key);
+}
+
+// The agents create it with the first backup; without it, a snapshot is not signed.
+Result<void> write_signing_key(const Cluster& cluster, const std::filesystem::path& to) {
+    const auto text = cluster.kubectl({"get", "secret", cluster.name() + "-backup-key",
+                                       "--ignore-not-found", "--output", "json"});
+    if (!text || text->empty()) return {};  // a user may have no right to it
+    const auto key = from_base64(text_field(json_in(*text), "/data/backup-signing.key"));
+    return key && !key->empty() ? replace_file(to / pki::signing_key_file, *key) : Result<void>();
+}
+
+// etcd itself knows neither the lineage nor the name of its cluster.
+Result<void> name_origin(const Cluster& cluster, revisions::Origin& origin) {
+    const kube::Names names{cluster.name(), cluster.space()};
+    const auto object = cluster.get({"configmap", kube::record_of(names).name});
+    if (!object) return tl::unexpected(object.error());
+    const auto record = kube::record_in(*object, names);
+    if (!record) return tl::unexpected(record.error());
+    origin.name = names.space + "/" + names.statefulset;
+    if (!*record || (*record)->cluster_id != origin.etcd_cluster) return {};
+    origin.lineage = (*record)->lineage;
+    origin.epoch = (*record)->epoch;
+    return {};
+}
+
+struct Held {
+    std::unique_ptr<Forward> way;
+    std::shared_ptr<etcd::Client> client;  // ends before the way
+};
+
+}  // namespace
+
+Result<ServingMember> forwarded_member(const Cluster& cluster,
+                                       const std::filesystem::path& scratch) {
+    // The last one: replica 0 leads more often, since it starts first.
+    const auto& pods = cluster.pods();
+    const auto pod = std::find_if(pods.rbegin(), pods.rend(), is_ready);
+    if (pod == pods.rend()) return refused("no pod is ready; see quorate status", cluster.name());
+    if (auto written = write_authority(cluster, scratch / "authority"); !written)
+        return tl::unexpected(written.error());
+    if (auto written = write_signing_key(cluster, scratch / "authority"); !written)
+        return tl::unexpected(written.error());
+    auto way = cluster.forward(*pod, client_port);
+    if (!way) return tl::unexpected(way.error());
+    auto member = member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
+                            scratch / "authority", scratch / "client");
+    if (!member) return member;
+    if (auto named = name_origin(cluster, member->origin); !named)
+        return tl::unexpected(named.error());
+    const auto held = std::make_shared<Held>(Held{std::move(*way), std::move(member->client)});
+    member->client = std::shared_ptr<etcd::Client>(held, held->client.get());
+    return member;
+}
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,138 @@
+// quorate backup: turns the cluster's backup on, changes it and turns it off. The agents notice
+// the new settings within a second, and no member stops.
+#include <algorithm>
+#include <iostream>
+
+#include "adapters/base/json_field.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_in_pod.hpp"
+#include "tools/quorate/backup_setup.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct BackupArguments {
+    std::string dir = default_dir();
+    BackupChange change;
+    bool snapshots_only = false;
+    bool continuous = false;
+    bool begins_empty = false;
+};
+
+// The next `up` applies quorate.yaml again, and would undo the change without a word.
+Result<void> check_against_config(const local::Layout& layout, const BackupChange& change) {
+    host::Choices choices;
+    if (auto read = host::set_from_yaml(choices, layout.config()); !read) return read;
+    const BackupChange file = backup_change_of(choices);
+    const auto differs = [](const auto& one, const auto& other) {
+        return !one.empty() && !other.empty() && one != other;
+    };
+    const bool switches = file.enabled && file.enabled != change.enabled;
+    const std::pair<const char*, bool> conflicts[] = {
+        {"backup_store", switches || differs(file.store, change.store)},
+        {"backup_schedule", differs(file.schedule, change.schedule)},
+        {"backup_keep", differs(file.keep, change.keep)},
+        {"backup_drill", differs(file.drill, change.drill)},
+        {"backup_encrypt_to", differs(file.encrypt_to, change.encrypt_to)}};
+    for (const auto& [key, conflict] : conflicts)
+        if (conflict)
+            return refused("sets " + std::string(key) +
+                               ", so the next quorate up would undo this change; remove or change "
+                               "that line, and repeat this command",
+                           layout.config());
+    return {};
+}
+
+Result<void> check_backup_home(const local::Layout& layout, const BackupChange& change) {
+    if (auto machine = must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade");
+        !machine)
+        return machine;
+    if (auto home = must_be_home(layout); !home) return home;
+    if (auto owned = must_own(layout); !owned) return owned;
+    return check_against_config(layout, change);
+}
+
+// A machine was lost, and a script sets up the new one as it did the old one.
+Result<void> check_not_empty_beside(const local::Layout& layout, const BackupPlan& plan) {
+    const nlohmann::json status = cluster_status(layout);
+    const auto has_data = [](const nlohmann::json& member) {
+        return number_field(member, "/revision") > 1;
+    };
+    if (std::ranges::any_of(status["members"], has_data)) return {};
+    const ScopedVariables variables = with_variables_of(plan);
+    return check_new_cluster_beside(plan.settings.store,
+                                    "to restore it, run quorate restore plan " +
+                                        as_word(plan.settings.store) + in_dir(layout) +
+                                        "; to back up this cluster beside it, add --begin-empty");
+}
+
+Exit change_backup(const BackupArguments& arguments, const BackupChange& change) {
+    const local::Layout layout = home_at(arguments.dir);
+    if (auto fine = check_backup_home(layout, change); !fine)
+        return fail(Exit::usage, fine.error());
+    const auto plan = plan_backup(layout, change);
+    if (!plan) return fail(Exit::usage, plan.error());
+    if (plan->is_other_store && !arguments.begins_empty)
+        if (auto fine = check_not_empty_beside(layout, *plan); !fine)
+            return fail(Exit::usage, fine.error());
+    if (auto saved = save_backup(layout, *plan); !saved) return fail(Exit::failed, saved.error());
+    std::cout << render(*plan, layout);
+    if (plan->settings.enabled)
+        std::cout << (running_up(layout) ? "to see how far it is: quorate status"
+                                         : "it begins with the next: quorate up")
+                  << in_dir(layout) << "\n";
+    else if (!plan->settings.store.empty())
+        std::cout << "what is in " << plan->settings.store
+                  << " stays; to go on with the same settings: quorate backup enable"
+                  << in_dir(layout) << "\n";
+    std::cout << std::flush;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_backup(const Verb& program) {
+    auto arguments = std::make_shared<BackupArguments>();
+    BackupChange& change = arguments->change;
+    const Verb verb =
+        program.add_verb("backup", "turns the cluster's backup on or off while the cluster runs");
+    const Verb enable = verb.add_verb(
+        "enable", "turns the backup on, or changes it; what is not given stays as it was");
+    enable.add_option("store", change.store,
+                      "file:///path, s3://bucket/prefix, oci://registry/repository or "
+                      "rclone:REMOTE:path; default: the last one");
+    enable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    enable.add_option("--schedule", change.schedule,
+                      "when to take a snapshot: an interval (6h) or a cron schedule (@daily)");
+    enable.add_option("--keep", change.keep,
+                      "retention rules, such as last=3,daily=7; none keeps all snapshots");
+    enable
+        .add_option("--encrypt-to", change.encrypt_to,
+                    "public key (age or SSH) to encrypt with; repeatable; none ends encryption")
+        .one_value_each_time();
+    enable.add_option("--drill", change.drill,
+                      "when to test-restore the newest snapshot, such as 7d; none ends the drills");
+    enable.add_flag("--snapshots-only", arguments->snapshots_only,
+                    "take the scheduled snapshots, and do not save the changes between them");
+    enable.add_flag("--continuous", arguments->continuous, "save every change; the default")
+        .excludes({"--snapshots-only"});
+    enable.add_flag("--begin-empty", arguments->begins_empty,
+                    "back up an empty cluster although the store has another cluster's data");
+    enable.runs([arguments] {
+        arguments->change.enabled = true;
+        if (arguments->continuous || arguments->snapshots_only)
+            arguments->change.continuous = arguments->continuous;
+        return change_backup(*arguments, arguments->change);
+    });
+    const Verb disable =
+        verb.add_verb("disable", "turns the backup off; its settings and snapshots are kept");
+    disable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    disable.runs([arguments] { return change_backup(*arguments, {.enabled = false}); });
+    add_backup_pod_verbs(verb);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,27 @@
+// quorate config convert: a values file of vCluster 0.19 or older in today's syntax.
+#include <iostream>
+
+#include "adapters/config/vcluster/former.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+void add_config(const Verb& program) {
+    const Verb verb = program.add_verb("config", "works with values files of the Helm chart");
+    const Verb convert = verb.add_verb(
+        "convert", "converts a values file of vCluster 0.19 or older to the current syntax");
+    auto file = std::make_shared<std::string>();
+    convert.add_option("file", *file, "values file for the old chart").required();
+    convert.runs([file] {
+        const auto text = vcluster::read_text(*file);
+        if (!text) return fail(Exit::usage, text.error());
+        const auto converted = vcluster::convert(*text, *file);
+        if (!converted) return fail(Exit::usage, converted.error());
+        for (const std::string& line : converted->remarks)
+            warn(line);
+        std::cout << converted->text << std::flush;
+        return Exit::ok;
+    });
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,75 @@
+// quorate control-plane: runs a control plane in a container of its own, beside the agent's. The
+// chart starts both halves. The agent runs `request` as its control plane; `serve` is the first
+// process of the other container and runs the real one.
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include "adapters/process/init.hpp"
+#include "adapters/process/relay.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/pod.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct ControlPlaneArguments {
+    std::string dir;
+    std::vector<std::string> command;
+};
+
+// Ends with the same status or signal as the control plane, and the agent logs it.
+Exit request_control_plane(const std::string& dir) {
+    process::RequestSpec spec;
+    spec.dir = dir;
+    for (const char* name : {"QUORATE_ETCD_CA", "QUORATE_ETCD_CERT", "QUORATE_ETCD_KEY"}) {
+        const char* file = std::getenv(name);
+        if (file == nullptr)
+            return fail(
+                Exit::usage,
+                std::string(name) + ": is not set; quorate run starts this program and sets it");
+        spec.files.emplace_back(file);
+    }
+    const auto ended = process::request(spec);
+    if (!ended) return fail(Exit::failed, ended.error());
+    if (ended->signal == 0) return static_cast<Exit>(ended->status);
+    ::signal(ended->signal, SIG_DFL);
+    ::raise(ended->signal);
+    return Exit::failed;
+}
+
+Exit serve_control_plane(const ControlPlaneArguments& arguments) {
+    const auto program = program_in_image(arguments.command.front());
+    if (!program) return fail(Exit::usage, program.error());
+    process::ServeSpec spec;
+    spec.dir = arguments.dir;
+    spec.program = *program;
+    spec.arguments.assign(arguments.command.begin() + 1, arguments.command.end());
+    for (char** variable = ::environ; *variable != nullptr; ++variable)
+        spec.environment.emplace_back(*variable);
+    const auto work = [&spec] {
+        process::serve(spec);
+        return static_cast<int>(Exit::ok);
+    };
+    return static_cast<Exit>(::getpid() == 1 ? process::as_init(work) : work());
+}
+
+}  // namespace
+
+void add_control_plane(const Verb& program) {
+    auto arguments = std::make_shared<ControlPlaneArguments>();
+    const Verb verb = program.add_verb(
+        "control-plane", "runs a control plane in a separate container; used by the chart");
+    const Verb request =
+        verb.add_verb("request", "asks the other container to run the control plane");
+    request.add_option("dir", arguments->dir, "directory shared by both containers").required();
+    request.runs([arguments] { return request_control_plane(arguments->dir); });
+    const Verb serve = verb.add_verb("serve", "runs COMMAND whenever the agent asks for it");
+    serve.add_option("dir", arguments->dir, "directory shared by both containers").required();
+    serve.add_option("command", arguments->command, "control plane command, after --").required();
+    serve.runs([arguments] { return serve_control_plane(*arguments); });
+}
+
+}  // namespace quorate::cli

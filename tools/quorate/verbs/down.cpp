@@ -1,0 +1,89 @@
+#include <signal.h>
+
+#include <chrono>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "core/findings.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/merge.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/setup.hpp"
+#include "tools/quorate/supervisor.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span margin = seconds(30);  // on top of the agents' grace period
+constexpr Span quiet_for = seconds(5);
+
+Span patience_of(const local::Layout& layout) {
+    const auto setup = read_setup(layout.setup());
+    const host::Choices choices = setup && *setup ? (*setup)->choices : host::Choices();
+    return choices.grace_period + margin;
+}
+
+// An agent or an etcd whose disk hangs cannot even be killed.
+void print_what_remains(const local::Layout& layout) {
+    std::vector<Ordinal> running;
+    std::string causes;
+    for (const nlohmann::json& answer : ask_status(layout)) {
+        const Ordinal replica{answer["self"].value("ordinal", 0U)};
+        running.push_back(replica);
+        if (disk_stalls(answer["self"]))
+            causes += "waiting: " + named({replica}) +
+                      " cannot stop, because its disk is not responding; check the storage of " +
+                      layout.replica(replica).string() + "\n";
+    }
+    if (causes.empty())
+        causes = "waiting: " + (running.empty() ? "quorate up" : named(running)) +
+                 (running.size() > 1 ? " have" : " has") + " not stopped yet\n";
+    std::cerr << causes << std::flush;
+}
+
+// `up` releases the lock when it and all its agents have ended.
+bool gone_in_time(const local::Layout& layout, pid_t pid, Span patience) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(patience.us);
+    while (running_up(layout) == pid) {
+        if (std::chrono::steady_clock::now() >= deadline) return false;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return true;
+}
+
+Exit down(const std::string& dir) {
+    const local::Layout layout = home_at(dir);
+    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0");
+        !machine)
+        return fail(Exit::usage, machine.error());
+    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
+    const auto pid = running_up(layout);
+    if (pid) {
+        if (*pid <= 1 || ::kill(*pid, SIGTERM) != 0)
+            return fail(Exit::failed, layout.up_lock().string() +
+                                          ": quorate up cannot be stopped; does it belong to "
+                                          "another user?");
+        if (!gone_in_time(layout, *pid, quiet_for)) print_what_remains(layout);
+        if (!gone_in_time(layout, *pid, patience_of(layout)))
+            return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
+                                             ") has not exited; see " + layout.up_log().string());
+    }
+    // Also stops agents that still run because their `up` was killed.
+    if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
+    std::cout << (pid ? "stopped" : "nothing was running") << "; all data is kept in "
+              << layout.root().string() << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_down(const Verb& program) {
+    auto dir = std::make_shared<std::string>(default_dir());
+    const Verb verb = program.add_verb("down", "stops all replicas and keeps their data");
+    verb.add_option("--dir", *dir, "directory of the cluster").show_default();
+    verb.runs([dir] { return down(*dir); });
+}
+
+}  // namespace quorate::cli

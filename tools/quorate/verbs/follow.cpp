@@ -1,0 +1,255 @@
+#include "tools/quorate/verbs/follow.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/loop.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/http/server.hpp"
+#include "adapters/metrics/backup.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/revisions/schedule.hpp"
+#include "adapters/revisions/spool.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/continuous_backup.hpp"
+#include "tools/quorate/create_snapshot.hpp"
+#include "tools/quorate/drill.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/prune.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/member.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// A store that does not answer must not delay a stop for longer. What it lacks waits in the spool.
+constexpr unsigned last_write_seconds = 10;
+
+volatile std::sig_atomic_t stopping = 0;
+
+void stop(int) {
+    stopping = 1;
+    ::alarm(last_write_seconds);
+}
+void give_up(int) {
+    constexpr std::string_view line =
+        "quorate: the backup store does not answer; the latest changes were not saved to it\n";
+    static_cast<void>(::write(STDERR_FILENO, line.data(), line.size()) != 0);
+    ::_exit(static_cast<int>(Exit::failed));
+}
+
+struct FollowArguments {
+    std::string dir = default_dir();
+    std::string store;
+    std::string endpoint;
+    std::string keys;
+    std::vector<std::string> public_keys;
+    std::string schedule = "24h";
+    std::string prove_every = "5m";
+    std::string metrics;
+    std::string report;
+    std::string keep;
+    std::string drill;
+    std::string etcd;
+    std::string spool;
+    std::string workplace;
+    bool snapshots_only = false;
+    Consent give_up;
+};
+
+// Answers GET /metrics while the backup runs.
+class MetricsPage {
+  public:
+    MetricsPage(const MetricsPage&) = delete;
+    MetricsPage& operator=(const MetricsPage&) = delete;
+    explicit MetricsPage(const metrics::BackupMetrics& metrics) : metrics_(metrics) {}
+    ~MetricsPage() {
+        loop_.stop();
+        if (thread_.joinable()) thread_.join();
+    }
+
+    Result<void> start(const std::string& address) {
+        auto server =
+            http::Server::start(loop_, address, {.answer = [this](const http::Call& call) {
+                                    return call.path == "/metrics" ? page() : http::Page{404, ""};
+                                }});
+        if (!server) return tl::unexpected(server.error());
+        server_ = std::move(*server);
+        thread_ = std::thread([this] { loop_.run(); });
+        return {};
+    }
+
+  private:
+    http::Page page() const { return {200, metrics_.text(), "text/plain; version=0.0.4"}; }
+
+    const metrics::BackupMetrics& metrics_;
+    Loop loop_;
+    std::unique_ptr<http::Server> server_;
+    std::thread thread_;
+};
+
+Result<local::FileLock> lock_spool(const std::filesystem::path& directory) {
+    if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
+    auto lock = local::FileLock::attempt(directory);
+    // After a change of the leader the program before this one still writes its last changes.
+    for (unsigned i = 0; !lock && i <= last_write_seconds; ++i) {
+        std::this_thread::sleep_for(std::chrono::seconds(1));  // a lock sends no event
+        lock = local::FileLock::attempt(directory);
+    }
+    return lock;
+}
+
+// $TMPDIR is often small, or in memory, and so is the directory of an agent in a pod.
+fs::path workplace_of(const FollowArguments& arguments, const local::Layout& layout) {
+    std::error_code error;  // then the first use names the place
+    if (!arguments.workplace.empty()) return fs::absolute(arguments.workplace, error);
+    if (arguments.endpoint.empty() && !is_pod(layout)) return layout.root();
+    if (arguments.endpoint.empty() && !arguments.spool.empty()) return arguments.spool;
+    return fs::temp_directory_path(error);
+}
+
+// An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
+Result<ServingMember> member_without_loss(const FollowArguments& arguments,
+                                          const fs::path& scratch) {
+    auto member = member_at(arguments.endpoint, arguments.keys, scratch);
+    if (!member || !member->port) return member;
+    const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
+    if (auto agreed = check_consent(losses, arguments.give_up, arguments.endpoint); !agreed)
+        return tl::unexpected(agreed.error());
+    return member;
+}
+
+Exit follow(const FollowArguments& arguments) {
+    const bool encrypts = std::ranges::any_of(arguments.public_keys,
+                                              [](const std::string& key) { return key != "none"; });
+    metrics::BackupMetrics metrics;
+    const local::Layout layout = home_at(arguments.dir);
+    const bool is_on_machine = arguments.endpoint.empty() && !is_pod(layout);
+    FollowReport report(
+        {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},
+        metrics);
+    const auto refuse = [&](const std::string& cause) {
+        report.refuse(cause);
+        return fail(Exit::usage, cause);
+    };
+    const auto schedule = revisions::parse_schedule(arguments.schedule);
+    if (!schedule) return refuse("--schedule: " + text_of(schedule.error()));
+    const auto drills = drills_of(arguments.drill);
+    if (!drills) return refuse(text_of(drills.error()));
+    if (*drills && encrypts)
+        return refuse("--drill excludes --encrypt-to: a drill would need the private key");
+    const auto prove_every = duration_of("--prove-every", arguments.prove_every);
+    if (!prove_every) return Exit::usage;
+    const auto keep = retention_of(arguments.keep);
+    if (!keep) return refuse(text_of(keep.error()));
+    // If an earlier run had it, its disk or the like is only away now.
+    if (const auto opened = store::open_store(arguments.store);
+        !opened && (arguments.spool.empty() || !revisions::Spool(arguments.spool).noted()))
+        return refuse(text_of(opened.error()));
+    report.refuse("");
+
+    if (is_on_machine)
+        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const fs::path workplace = workplace_of(arguments, layout);
+    if (!present(workplace))
+        if (auto made = make_directory(workplace); !made) return refuse(text_of(made.error()));
+    use_zone(*schedule);
+    MetricsPage page(metrics);
+    if (!arguments.metrics.empty())
+        if (auto started = page.start(arguments.metrics); !started)
+            return refuse("--metrics: " + text_of(started.error()));
+    const Scratch own_spool(scratch_path(workplace, "spool"));
+    fs::path place = arguments.spool.empty() ? own_spool.path() : fs::path(arguments.spool);
+    const auto lock = lock_spool(place);
+    if (!lock) {
+        warn(text_of(lock.error()) + "; a restart loses changes not yet written to the store");
+        place = own_spool.path();
+    }
+    const revisions::Spool spool(place);
+    spool.tidy();
+    for (const int number : {SIGTERM, SIGINT})
+        std::signal(number, stop);
+    std::signal(SIGALRM, give_up);
+
+    const Scratch keys(scratch_path(workplace, "follow"));
+    const auto find_member = [&] {
+        return arguments.endpoint.empty() ? serving_member(layout, cluster_status(layout))
+                                          : member_without_loss(arguments, keys.path());
+    };
+    if (!arguments.endpoint.empty())
+        if (const auto member = find_member(); !member && lacks_consent(member.error())) {
+            report.refuse(text_of(member.error()));
+            return fail(Exit::refused, member.error());
+        }
+    const BackupRunSettings rules{.proof_period = *prove_every,
+                                  .can_continue = !encrypts || arguments.snapshots_only,
+                                  .drills = drills->has_value(),
+                                  .snapshots_only = arguments.snapshots_only};
+    Drill drill(*drills, arguments.store, arguments.etcd);
+    ContinuousBackup(
+        {arguments.store, find_member, arguments.public_keys, *schedule, *keep, workplace, rules},
+        spool, drill, report, stopping)
+        .back_up();
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_follow(const Verb& snapshot) {
+    auto arguments = std::make_shared<FollowArguments>();
+    const Verb verb = snapshot.add_verb(
+        "follow", "runs a continuous backup that saves every change within seconds");
+    verb.add_option("store", arguments->store, store_help).required();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    verb.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
+        .needs("--endpoint");
+    verb.add_option("--schedule", arguments->schedule,
+                    "when to take a new snapshot: an interval (6h) or a cron schedule "
+                    "(@daily, \"0 3 * * *\")")
+        .show_default();
+    verb.add_option("--prove-every", arguments->prove_every,
+                    "how often to compare the backup's hash with the member's")
+        .show_default();
+    verb.add_option("--metrics", arguments->metrics,
+                    "serves /metrics for Prometheus at this address, such as 127.0.0.1:2390");
+    verb.add_option("--report", arguments->report,
+                    "writes the backup status to this file, as JSON");
+    verb.add_option("--keep", arguments->keep,
+                    "retention rules to apply after each snapshot, as for prune");
+    verb.add_option("--spool", arguments->spool,
+                    "directory that buffers changes until they reach the store; survives restarts");
+    verb.add_option("--workplace", arguments->workplace,
+                    "directory with room for copies of the database; default: the cluster's "
+                    "directory, or $TMPDIR with --endpoint");
+    verb.add_flag("--snapshots-only", arguments->snapshots_only,
+                  "takes the snapshots of --schedule, and saves no changes between them");
+    verb.add_option("--encrypt-to", arguments->public_keys,
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program")
+        .one_value_each_time();
+    verb.add_option("--drill", arguments->drill,
+                    "when to test-restore the newest snapshot, in the format of --schedule; needs "
+                    "free space of twice the database size; not with --encrypt-to");
+    verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: etcd from PATH")
+        .needs("--drill");
+    add_give_up(verb, arguments->give_up).needs("--endpoint");
+    verb.runs([arguments] { return follow(*arguments); });
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,325 @@
+#include "tools/quorate/verbs/migrate_plan.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <iostream>
+#include <limits>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/sha256.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/migration/survey.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/migration_run.hpp"
+#include "tools/quorate/migration_source.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/setup.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using Json = nlohmann::json;
+
+struct PlanArguments {
+    std::string dir = default_dir();
+    std::string output = "text";
+    MigrationSource source;
+};
+
+// What a trial copy of the source showed.
+struct Trial {
+    std::string source;
+    migration::Survey survey;
+    migration::Names names;
+    std::vector<std::string> clients;
+    double writes_a_second = 0;
+    Span copying;
+    Span reading;  // the whole copy
+    revisions::Users users = {};
+    AuthStep auth = AuthStep::keep;
+    std::vector<Loss> losses = {};
+};
+
+// Of the new cluster.
+struct Capacity {
+    std::uint32_t replicas = 1;
+    std::optional<std::uint64_t> quota;  // nullopt: no limit
+    std::uint64_t disk_needed = 0;       // on the disk of replica 0
+    std::uint64_t disk_free = 0;
+};
+
+// With the losses that come of putting the copy into the new cluster.
+Result<Trial> with_users(Trial trial, const fs::path& copy, const local::Layout& layout) {
+    const auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    if (!*setup) return refused("is not set up; run quorate up", layout.root());
+    const auto place = place_on_one_machine(layout, **setup);
+    if (!place) return tl::unexpected(place.error());
+    const auto facts = auth_facts_at(*place, copy);
+    if (!facts) return tl::unexpected(facts.error());
+    const auto users = revisions::read_users(copy);
+    if (!users) return tl::unexpected(users.error());
+    trial.users = *users;
+    trial.auth = auth_step(*facts);
+    trial.losses = losses_of(*facts);
+    const auto own = revisions::read_users(place->volume.root / "etcd/member/snap/db");
+    if (own && !own->are_none())
+        trial.losses.push_back(
+            {LossKind::users, "would replace the users and roles that the new cluster has now"});
+    return trial;
+}
+
+Result<Trial> try_copy(migration::Source& source, const local::Layout& layout) {
+    const Scratch copy(scratch_path(layout.root(), "copy"));
+    const Instant began = clock::since_boot();
+    if (auto done = source.copy(copy.path()); !done) return tl::unexpected(done.error());
+    const Instant copied = clock::since_boot();
+    const auto survey = migration::survey(copy.path());
+    if (!survey) return tl::unexpected(survey.error());
+    const Span reading = clock::since_boot() - copied;
+    const auto names = migration::survey_names(copy.path());
+    if (!names) return tl::unexpected(names.error());
+    const auto news = source.news(seconds(1));
+    const double writes = news ? static_cast<double>(news->changes.size()) * 1e6 /
+                                     static_cast<double>((clock::since_boot() - began).us)
+                               : 0;
+    auto clients = source.clients();
+    if (!clients) warn("cannot list the clients: " + text_of(clients.error()));
+    return with_users({source.name(), *survey, *names, clients.value_or(std::vector<std::string>()),
+                       writes, copied - began, reading},
+                      copy.path(), layout);
+}
+
+// For the replicas that share a disk. A single one needs room for the copy beside its database.
+std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
+    constexpr std::uint64_t first_log = 64 << 20;
+    constexpr std::uint64_t kept_free = 160 << 20;  // by the agents
+    return size * std::max(replicas, 2U) + first_log * replicas + kept_free;
+}
+
+// Fails with the next step when the source does not fit.
+Result<Capacity> check_capacity(const local::Layout& layout, const Trial& trial) {
+    const auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    const auto desired = local::read_desired(layout.desired());
+    if (!desired) return tl::unexpected(desired.error());
+    if (!*setup || !*desired) return refused("is not set up; run quorate up", layout.root());
+
+    const std::uint64_t size = trial.survey.size;
+    const std::uint64_t quota = host::quota_in_force((*setup)->choices.etcd_arguments).value;
+    if (size > quota)
+        return refused("needs " + render_size(size) +
+                           " in etcd, and the quota of the new cluster is " + render_size(quota) +
+                           "; stop the new cluster, and start it with --set "
+                           "etcd_arguments=--quota-backend-bytes=" +
+                           std::to_string(2 * size),
+                       trial.source);
+    Capacity capacity;
+    capacity.replicas = (*desired)->replicas;
+    if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
+    for (std::uint32_t one = 0; one < capacity.replicas; ++one) {
+        const fs::path volume = layout.replica(Ordinal{one});
+        std::uint32_t sharing = 0;
+        for (std::uint32_t other = 0; other < capacity.replicas; ++other)
+            if (on_one_mount(volume, layout.replica(Ordinal{other}))) ++sharing;
+        const std::uint64_t needed = disk_needed(size, sharing);
+        if (auto room = check_room(volume, needed); !room) return tl::unexpected(room.error());
+        if (one == 0) capacity.disk_needed = needed;
+    }
+    std::error_code error;
+    capacity.disk_free = fs::space(layout.replica(Ordinal{0}), error).available;
+    if (error) return failed("check free disk space", error.value(), layout.replica(Ordinal{0}));
+    return capacity;
+}
+
+// The last round of changes, whatever the size of the database.
+constexpr Span expected_stop = milliseconds(300);
+
+// The data is written and read once for the copy, and once more for each replica. The comparison
+// reads it again.
+Span expected_duration(const Trial& trial, const Capacity& capacity) {
+    constexpr Span replica_start = seconds(2);
+    const Span pass = trial.copying + trial.reading;
+    return pass + (pass + replica_start) * capacity.replicas + trial.reading + expected_stop;
+}
+
+// Rounded up to a tenth.
+std::string render_seconds(Span span) {
+    const std::int64_t tenths = (span.us + 99'999) / 100'000;
+    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+}
+
+std::string render_names(const std::vector<std::string>& names) {
+    std::string text;
+    for (const std::string& name : names)
+        text += (text.empty() ? "" : ", ") + name;
+    return names.empty() ? "none seen" : text;
+}
+
+void print_plan(const Trial& trial, const Capacity& capacity, const std::string& apply) {
+    const migration::Survey& survey = trial.survey;
+    std::cout << trial.source << ": " << render_keys(survey.content.keys) << " at revision "
+              << survey.content.revision.value << ", " << render_size(survey.size) << ", "
+              << survey.leases << (survey.leases == 1 ? " lease\n" : " leases\n");
+    std::cout << render_table({
+        {"writes", std::to_string(std::lround(trial.writes_a_second)) + " per second"},
+        {"clients", render_names(trial.clients)},
+        {"API servers", render_names(trial.names.api_servers)},
+        {"quota", capacity.quota ? render_size(*capacity.quota) : "no limit"},
+        {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +
+                     " free"},
+        {"duration", "about " + render_seconds(expected_duration(trial, capacity))},
+        {"writes stop",
+         "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
+    });
+    if (!trial.users.are_none())
+        std::cout << "etcd's users (" << trial.users.users.size() << ") and roles ("
+                  << trial.users.roles.size() << ") are migrated; do not change them meanwhile\n";
+    if (trial.auth == AuthStep::admit_agents) std::cout << admission_in_words() << "\n";
+    for (const Loss& loss : trial.losses)
+        std::cout << "will give up " << word_of(loss.kind) << ": " << loss.text << "\n";
+    if (survey.short_leases > 0)
+        std::cout << "a client uses leases of less than " << host::to_text(migration::short_lease)
+                  << "; stop it first, or the migration may fail and must be repeated\n";
+    for (const std::string& key : survey.too_large)
+        std::cout << "this key exceeds etcd's request size limit; it can be read, but not changed: "
+                  << key << "\n";
+    for (const auto& keys : trial.names.alike)
+        std::cout << "MySQL treats these keys as one, but etcd will keep them separate: "
+                  << render_names(keys) << "\n";
+    std::cout
+        << "Every revision is kept. The old store keeps its data, and refuses writes afterwards.\n"
+        << "To migrate: " << apply << std::endl;
+}
+
+Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::string& token) {
+    Json losses = Json::array();
+    for (const Loss& loss : trial.losses)
+        losses.push_back({{"kind", word_of(loss.kind)}, {"text", loss.text}});
+    return {{"source", trial.source},
+            {"keys", trial.survey.content.keys},
+            {"revision", trial.survey.content.revision.value},
+            {"bytes", trial.survey.size},
+            {"leases", trial.survey.leases},
+            {"short_leases", trial.survey.short_leases},
+            {"users", trial.users.users.size()},
+            {"roles", trial.users.roles.size()},
+            {"authentication", trial.users.enabled},
+            {"adds_agents_user", trial.auth == AuthStep::admit_agents},
+            {"losses", losses},
+            {"too_large", trial.survey.too_large},
+            {"colliding", trial.names.alike},
+            {"clients", trial.clients},
+            {"api_servers", trial.names.api_servers},
+            {"writes_a_second", trial.writes_a_second},
+            {"quota_bytes", capacity.quota ? Json(*capacity.quota) : Json()},
+            {"disk_needed_bytes", capacity.disk_needed},
+            {"disk_free_bytes", capacity.disk_free},
+            {"copy_us", trial.copying.us},
+            {"expected_stop_us", expected_stop.us},
+            {"expected_duration_us", expected_duration(trial, capacity).us},
+            {"token", token}};
+}
+
+std::string token_of(const MigrationSource& source, const Json& status) {
+    Sha256 hash;
+    for (const std::string& part :
+         {source.place, text_in(status, "lineage"), plain_text(status["epoch"])})
+        hash.add(part + "\n");
+    return hex_of(hash.finish()).substr(0, 12);
+}
+
+Exit plan_migration(const PlanArguments& arguments) {
+    const local::Layout layout = home_at(arguments.dir);
+    if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
+        !machine)
+        return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    if (!alone) return fail(Exit::refused, "a migration or restore of this cluster is running");
+    const Json status = cluster_status(layout);
+    if (const auto target = empty_cluster(layout, status); !target)
+        return fail(Exit::refused, target.error());
+
+    MigrationState state;
+    state.source = with_absolute_paths(arguments.source);
+    state.token = token_of(state.source, status);
+    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    auto source = open_source(state.source, scratch.path(), layout.setup());
+    if (!source) return fail(Exit::usage, source.error());
+    if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok) return open;
+    const auto losses = agreed_losses(**source, state.source.give_up);
+    if (!losses) return fail(exit_of(losses.error(), Exit::failed), losses.error());
+    auto trial = try_copy(**source, layout);
+    if (!trial) return fail(Exit::failed, trial.error());
+    if (auto agreed = check_consent(trial->losses, state.source.give_up, trial->source); !agreed)
+        return fail(Exit::refused, agreed.error());
+    trial->losses.insert(trial->losses.end(), losses->begin(), losses->end());
+    if (!state.source.place.starts_with("mysql://")) trial->names.alike.clear();
+    if (trial->names.has_reserved)
+        return fail(Exit::refused,
+                    trial->source + ": has the key " + migration::unused_revision_key +
+                        ", which is reserved for migrations; rename or delete that key");
+    const auto capacity = check_capacity(layout, *trial);
+    if (!capacity) return fail(Exit::refused, capacity.error());
+
+    if (auto written = write_migration(layout, state); !written)
+        return fail(Exit::failed, written.error());
+    if (arguments.output == "json")
+        std::cout << json_lines(plan_as_json(*trial, *capacity, state.token)) << std::endl;
+    else
+        print_plan(*trial, *capacity,
+                   "quorate migrate apply --token " + state.token + in_dir(layout));
+    return Exit::ok;
+}
+
+}  // namespace
+
+Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
+    const auto closed = source.is_closed();
+    if (!closed) return fail(Exit::usage, closed.error());
+    if (!*closed) return Exit::ok;
+    // An etcd is closed by the same alarm that it raises itself for damage.
+    const std::string doubt = place.place.starts_with("http")
+                                  ? "; if this etcd was never migrated, its members have "
+                                    "inconsistent data: repair it first"
+                                  : "";
+    return fail(Exit::refused, source.name() +
+                                   ": refuses writes, probably because it was migrated; to use it "
+                                   "again: quorate migrate abort " +
+                                   as_word(place.place) + doubt);
+}
+
+Option add_source(const Verb& verb, MigrationSource& source) {
+    verb.add_option(
+        "--keys", source.keys,
+        "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
+    verb.add_option("--password-file", source.password_file,
+                    "file with the database password; default: PGPASSWORD or MYSQL_PWD");
+    return verb.add_option("source", source.place, migration_source_help);
+}
+
+void add_migrate_plan(const Verb& migrate) {
+    auto arguments = std::make_shared<PlanArguments>();
+    const Verb verb = migrate.add_verb(
+        "plan", "shows what would be migrated, whether it fits, and how long it would take");
+    verb.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
+    add_source(verb, arguments->source).required();
+    add_give_up(verb, arguments->source.give_up);
+    add_output(verb, arguments->output);
+    verb.runs([arguments] { return plan_migration(*arguments); });
+}
+
+}  // namespace quorate::cli

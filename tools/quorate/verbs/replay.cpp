@@ -1,0 +1,43 @@
+// quorate replay: repeats every decision of a journal and compares the results byte for byte; also
+// prints the decisions as a timeline.
+#include "replay/replay.hpp"
+
+#include <iostream>
+
+#include "replay/timeline.hpp"
+#include "tools/cli/commit.hpp"
+#include "tools/quorate/print/records.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+#include "tools/quorate/whole_journal.hpp"
+
+namespace quorate::cli {
+namespace {
+
+Exit replay_journal(const std::string& path, bool quiet) {
+    const auto source = open_source(path);
+    if (!source) return fail(Exit::journal, source.error());
+    const auto whole = WholeJournal::of(**source);
+    if (!whole) return fail(Exit::journal, whole.error());
+    const replay::Verdict verdict = replay::replay(*whole, release());
+    if (!quiet) std::cout << replay::render(*whole);
+    if (!verdict.agrees()) {
+        std::cout << std::flush;
+        return fail(Exit::journal, path + ": " + replay::explain(verdict));
+    }
+    std::cout << (*source)->owner() << ": " << replay::explain(verdict) << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_replay(const Verb& program) {
+    auto path = std::make_shared<std::string>();
+    auto quiet = std::make_shared<bool>(false);
+    const Verb verb =
+        program.add_verb("replay", "replays a journal and checks that the decisions match");
+    verb.add_option("path", *path, "a journal directory or an exported file").required();
+    verb.add_flag("--quiet", *quiet, "print only the result, without the timeline");
+    verb.runs([path, quiet] { return replay_journal(*path, *quiet); });
+}
+
+}  // namespace quorate::cli

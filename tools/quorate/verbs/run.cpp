@@ -1,0 +1,136 @@
+// quorate run: runs one agent, as `quorate up` starts it, or in a pod. On one machine it uses the
+// settings that `up` wrote.
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/agent/file_watch.hpp"
+#include "adapters/pki/signing_key.hpp"
+#include "adapters/places/machine/sockets.hpp"
+#include "adapters/places/machine/store.hpp"
+#include "core/base/limits.hpp"
+#include "tools/cli/commit.hpp"
+#include "tools/cli/etcd_binary.hpp"
+#include "tools/cli/own_program.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_setup.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/pod.hpp"
+#include "tools/quorate/setup.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct RunArguments {
+    std::string dir = default_dir();
+    std::optional<std::int64_t> ordinal;
+    std::optional<std::string> config;
+    std::vector<std::string> command;
+};
+
+std::vector<peer::Address> agents_of(const local::Layout& layout, const Setup& setup) {
+    std::vector<peer::Address> addresses;
+    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
+        const Ordinal ordinal{i};
+        if (setup.choices.peers_over == host::PeersOver::tcp)
+            addresses.push_back(
+                peer::TcpPort{"127.0.0.1", local::ports_of(setup.port_base, ordinal).agent});
+        else
+            addresses.push_back(peer::UnixSocket{layout.peer_socket(ordinal)});
+    }
+    return addresses;
+}
+
+host::BackupSpec backup_on_one_machine(const local::Layout& layout, Ordinal self,
+                                       const std::filesystem::path& etcd) {
+    host::BackupSpec backup;
+    backup.settings = backup_settings_file(layout);
+    backup.credentials = backup_credentials_directory(layout);
+    backup.signing_key = layout.pki() / pki::signing_key_file;
+    backup.report = layout.log(self) / "backup.json";
+    backup.etcd = etcd;
+    host::SideProgramSpec& program = backup.program;
+    program.name = "backup";
+    program.program = own_program();
+    program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
+    program.environment = environment_without_store_variables();
+    program.log = layout.log(self) / "backup.log";
+    backup.how_to_change = "run `quorate backup enable STORE`";
+    backup.details = [file = as_word(program.log)](const host::BackupSettings&) {
+        return std::vector<std::string>{"tail", file};
+    };
+    return backup;
+}
+
+Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t ordinal) {
+    if (auto sockets = local::check_socket_directory(layout); !sockets)
+        return tl::unexpected(sockets.error());
+    auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    if (!*setup)
+        return refused("there is no cluster; quorate up creates one and starts its agents",
+                       layout.root());
+    // Reads the version again at every start: the package may have been upgraded since.
+    auto etcd = find_etcd(etcd_of(**setup, Ordinal{ordinal}).string());
+    if (!etcd) return tl::unexpected(etcd.error());
+    const host::Choices& choices = (*setup)->choices;
+    host::AgentConfig config;
+    config.release = release();
+    config.self = Ordinal{ordinal};
+    config.places = host::places_on_one_machine(layout, config.self);
+    config.network = host::network_on_one_machine((*setup)->port_base, (*setup)->tls, config.self,
+                                                  agents_of(layout, **setup));
+    config.etcd = etcd->path;
+    config.etcd_version = etcd->version;
+    config.tls = (*setup)->tls;
+    config.snapshot_count = choices.snapshot_count;
+    config.extra_arguments = choices.etcd_arguments;
+    config.policy = choices.policy;
+    config.journal_bytes_max = choices.journal_bytes_max.value;
+    config.desired_wait = choices.desired_wait;
+    config.backup = backup_on_one_machine(layout, config.self, config.etcd);
+    config.certificates =
+        host::certificates_of(config.places.pki, host::names_on_one_machine, config.self);
+    return config;
+}
+
+Exit run(const std::string& dir, std::int64_t ordinal) {
+    if (ordinal < 0 || ordinal >= limits::replicas_max)
+        return fail(Exit::usage, "--ordinal: " + std::to_string(ordinal) +
+                                     " is not a replica; the range is 0 to " +
+                                     std::to_string(limits::replicas_max - 1));
+    ::prctl(PR_SET_NAME, "quorate");  // it was started as /proc/self/exe
+    const auto config = config_of(home_at(dir), static_cast<std::uint32_t>(ordinal));
+    if (!config) return fail(Exit::usage, config.error());
+    const local::Seal seal =
+        config->tls ? local::Seal(config->places.pki, [](const std::string& line) { warn(line); })
+                    : local::Seal();
+    auto store = std::make_shared<local::FileStore>(home_at(dir), config->self, seal);
+    const auto watch = [&store, shared = home_at(dir).cluster()](Loop& loop) {
+        return std::make_unique<host::FileWatch>(loop, store, shared);
+    };
+    return static_cast<Exit>(host::run_agent(*config, {store, watch}));
+}
+
+}  // namespace
+
+void add_run(const Verb& program) {
+    auto arguments = std::make_shared<RunArguments>();
+    const Verb verb = program.add_verb("run", "runs one agent; used by quorate up and the chart");
+    verb.add_option("--dir", arguments->dir, "directory of the cluster (outside Kubernetes)")
+        .show_default();
+    verb.add_option("--ordinal", arguments->ordinal, "replica number (outside Kubernetes)");
+    verb.add_option("--config", arguments->config, "path to vcluster.yaml (in a StatefulSet pod)")
+        .excludes({"--ordinal"});
+    verb.add_option("command", arguments->command,
+                    "in a pod: control plane command to start once etcd is usable, given after --")
+        .excludes({"--ordinal"});
+    verb.runs([arguments] {
+        if (arguments->config) return run_in_pod(*arguments->config, arguments->command);
+        if (arguments->ordinal) return run(arguments->dir, *arguments->ordinal);
+        return fail(Exit::usage, "run: needs --config FILE in a pod, or --ordinal K");
+    });
+}
+
+}  // namespace quorate::cli

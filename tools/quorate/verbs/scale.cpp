@@ -1,0 +1,84 @@
+#include "adapters/places/machine/desired.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/checks.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/migration_state.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/setup.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct ScaleArguments {
+    std::string dir = default_dir();
+    std::int64_t replicas = 0;
+    bool wait = false;
+    std::string timeout = "5m";
+};
+
+// Checks only the ports of new replicas: replicas that ran before may still be stopping.
+Result<void> check_new_ports(const local::Layout& layout, const Desired& before,
+                             std::uint32_t replicas) {
+    auto setup = read_setup(layout.setup());
+    if (!setup) return tl::unexpected(setup.error());
+    std::error_code error;
+    for (std::uint32_t i = before.replicas; i < replicas; ++i)
+        if (*setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
+            if (auto free = check_ports_of(**setup, Ordinal{i}); !free) return free;
+    return {};
+}
+
+Exit scale(const ScaleArguments& arguments) {
+    if (auto fine = check_replicas(arguments.replicas); !fine)
+        return fail(Exit::usage, fine.error());
+    const auto timeout = duration_of("--timeout", arguments.timeout);
+    if (!timeout) return Exit::usage;
+    const local::Layout layout = home_at(arguments.dir);
+    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
+        return fail(Exit::usage, machine.error());
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    if (const auto restore = read_restore_plan(layout); restore && is_half_begun(layout))
+        return fail(Exit::refused,
+                    "a restore was interrupted while replacing the data; finish it: quorate "
+                    "restore apply --token " +
+                        restore->token + in_dir(layout));
+    if (const auto migration = read_migration(layout);
+        migration && *migration && is_under_way(**migration))
+        return fail(Exit::refused,
+                    "a migration into this cluster is in progress or was interrupted: see quorate "
+                    "migrate status" +
+                        in_dir(layout));
+    auto before = local::read_desired(layout.desired());
+    if (!before) return fail(Exit::failed, before.error());
+    Desired desired = before->value_or(Desired{});
+    const auto replicas = static_cast<std::uint32_t>(arguments.replicas);
+    if (auto free = check_new_ports(layout, desired, replicas); !free)
+        return fail(Exit::usage, free.error());
+    desired.replicas = replicas;
+    if (auto written = local::write_desired(layout.desired(), desired); !written)
+        return fail(Exit::failed, written.error());
+    if (replicas > 0 && replicas % 2 == 0)
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
+             std::to_string(replicas - 1) + "; an odd number is better");
+    if (!arguments.wait) return Exit::ok;
+    return await(layout, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
+}
+
+}  // namespace
+
+void add_scale(const Verb& program) {
+    auto arguments = std::make_shared<ScaleArguments>();
+    const Verb verb =
+        program.add_verb("scale", "sets the desired replica count; 0 pauses the cluster");
+    verb.add_option("replicas", arguments->replicas, "number of replicas, 0 to 9").required();
+    verb.add_flag("--wait", arguments->wait, "wait until the cluster is steady at the new size");
+    verb.add_option("--timeout", arguments->timeout, "timeout for --wait").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    verb.runs([arguments] { return scale(*arguments); });
+}
+
+}  // namespace quorate::cli

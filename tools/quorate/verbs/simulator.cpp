@@ -1,0 +1,42 @@
+// quorate sim: runs the simulator. It is a separate program, since neither a cluster on this
+// machine nor a pod needs it.
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+
+#include "tools/cli/own_program.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr const char* simulator = "quorate-sim";
+
+// Returns only when the simulator cannot be run.
+Exit simulate(std::vector<std::string> words) {
+    words.insert(words.begin(), simulator);
+    std::vector<char*> arguments;
+    for (std::string& word : words)
+        arguments.push_back(word.data());
+    arguments.push_back(nullptr);
+    const auto beside = own_directory() / simulator;
+    ::execv(beside.c_str(), arguments.data());
+    if (errno == ENOENT) ::execvp(simulator, arguments.data());
+    if (errno != ENOENT)
+        return fail(Exit::failed, std::string(simulator) +
+                                      ": cannot be run: " + std::generic_category().message(errno));
+    return fail(Exit::usage, beside.string() +
+                                 ": the simulator is not installed here or in PATH; in a checkout, "
+                                 "build it: ninja -C build tools/quorate/quorate-sim");
+}
+
+}  // namespace
+
+void add_sim(const Verb& program) {
+    const Verb verb = program.add_verb("sim", "simulates a cluster under faults");
+    verb.passes_on(simulate);
+}
+
+}  // namespace quorate::cli

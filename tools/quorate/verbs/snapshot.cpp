@@ -1,0 +1,388 @@
+// quorate snapshot: copies of the whole store, and everything that is done with them but a restore.
+
+#include <algorithm>
+#include <fstream>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/object_store/check.hpp"
+#include "adapters/revisions/manifest.hpp"
+#include "adapters/revisions/snapshot.hpp"
+#include "adapters/revisions/tail.hpp"
+#include "adapters/seed/private_etcd.hpp"
+#include "adapters/seed/verify_snapshot.hpp"
+#include "core/rules/etcd_versions.hpp"
+#include "tools/cli/etcd_binary.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/backup_setup.hpp"
+#include "tools/quorate/create_snapshot.hpp"
+#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/prune.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/verbs/follow.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using Json = nlohmann::json;
+using Words = std::vector<std::string>;
+using revisions::Manifest;
+
+struct CreateArguments : NewSnapshotArguments {
+    std::string dir = default_dir();
+    std::string endpoint;
+    std::string keys;
+    std::string data;
+    std::string etcd;
+};
+
+struct SnapshotArguments {
+    std::string output = "text";
+    std::string store;
+    Source source;  // without its place
+    std::string to;
+    std::string etcd;
+    std::vector<std::string> names;
+    std::string keep;
+    bool yes = false;
+    MomentArguments moment;
+    Consent give_up;
+};
+
+std::string render_proof(const Manifest& one, Instant drilled_at) {
+    if (drilled_at == Instant{}) return one.proof ? "hash" : "-";
+    return one.proof ? "hash, drill" : "drill";
+}
+
+// How far the changes after a snapshot reach.
+std::string render_reach(const std::vector<store::Object>& objects, const Manifest& one) {
+    const auto pieces = revisions::pieces_of(objects, one);
+    if (pieces.empty()) return "-";
+    return std::to_string(pieces.back().last.value) + " of " + utc_text(pieces.back().complete_at);
+}
+
+std::string render_parent(const Manifest& one) {
+    if (one.ancestry.empty()) return "-";
+    const Fork& fork = one.ancestry.front();
+    return timeline_text(fork.parent.timeline) + " at " + std::to_string(fork.at.value);
+}
+
+std::string render(const std::vector<Manifest>& all, const std::vector<store::Object>& objects) {
+    std::vector<std::vector<std::string>> rows{
+        {"NAME", "TAKEN", "REVISION", "CHANGES UP TO", "KEYS", "DB", "SIZE", "PROVEN", "ENCRYPTED",
+         "SIGNED", "ETCD", "CLUSTER", "ID", "TIMELINE", "PARENT"}};
+    for (const Manifest& one : all)
+        rows.push_back(
+            {one.name, utc_text(one.taken_at), std::to_string(one.content.revision.value),
+             render_reach(objects, one), std::to_string(one.content.keys), render_size(one.db_size),
+             render_size(one.size), render_proof(one, revisions::drilled_at(objects, one.name)),
+             one.encrypted ? "age" : "-",
+             one.signer.empty() ? "no" : one.signer.substr(0, 16) + "...", one.origin.etcd_version,
+             one.origin.name, one.origin.lineage.value.substr(0, 8),
+             timeline_text(one.origin.etcd_cluster), render_parent(one)});
+    return render_table(rows);
+}
+
+Exit create(CreateArguments arguments) {
+    const local::Layout layout = home_at(arguments.dir);
+    const bool here = arguments.endpoint.empty() && arguments.data.empty();
+    std::error_code error;
+    const std::filesystem::path workplace =
+        here && !is_pod(layout) ? layout.root() : std::filesystem::temp_directory_path(error);
+    if (here && !is_pod(layout))
+        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    const Scratch scratch(scratch_path(workplace, "snapshot"));
+    return create_snapshot(arguments, workplace, [&] {
+        if (here) return serving_member(layout, cluster_status(layout));
+        return arguments.data.empty()
+                   ? member_at(arguments.endpoint, arguments.keys, scratch.path())
+                   : member_of_files(arguments.data, arguments.etcd, scratch.path(),
+                                     arguments.give_up);
+    });
+}
+
+Exit list(const SnapshotArguments& arguments) {
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    const auto listed = revisions::list_snapshots(**store);
+    if (!listed) return fail(Exit::failed, listed.error());
+    for (const Failure& one : listed->damaged)
+        warn(text_of(one));
+    if (arguments.output == "json") {
+        Json json = Json::array();
+        for (const Manifest& one : listed->snapshots) {
+            json.push_back(parse_json(revisions::to_json(one)));
+            if (const Instant at = revisions::drilled_at(listed->objects, one.name);
+                at != Instant{})
+                json.back()["drilled_at_us"] = at.us;
+        }
+        std::cout << json_lines(json) << std::endl;
+    } else if (listed->snapshots.empty()) {
+        std::cout << "no snapshots found" << std::endl;
+    } else {
+        std::cout << render(listed->snapshots, listed->objects) << std::flush;
+    }
+    return Exit::ok;
+}
+
+// The snapshot of the state that `source` means.
+tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const Source& source) {
+    const auto listed = revisions::list_snapshots(store);
+    if (!listed) return tl::unexpected(fail(Exit::failed, listed.error()));
+    Source newest = source;
+    newest.moment = {};
+    const auto point = find_in_store(store, *listed, newest);
+    for (const Failure& one : listed->damaged) {
+        if (!point && (listed->snapshots.empty() ||
+                       (!source.name.empty() && one.where.starts_with(source.name))))
+            return tl::unexpected(fail(Exit::snapshot, one));
+        if (source.name.empty()) warn(text_of(one));
+    }
+    if (!point) return tl::unexpected(fail(Exit::usage, point.error()));
+    return point->snapshot;
+}
+
+Source source_of(const SnapshotArguments& arguments) {
+    Source source = arguments.source;
+    source.place = arguments.store;
+    return source;
+}
+
+Exit print(const std::filesystem::path& file) {
+    std::ostream out(unfiltered(std::cout));
+    out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush;
+    return out ? Exit::ok : fail(Exit::failed, "cannot write to stdout");
+}
+
+Exit get(const SnapshotArguments& arguments) {
+    const bool prints = arguments.to == "-";
+    std::error_code error;
+    const Scratch copy(scratch_path(std::filesystem::temp_directory_path(error), "snapshot"));
+    const std::filesystem::path to = prints ? copy.path() : std::filesystem::path(arguments.to);
+    Source source = source_of(arguments);
+    source.workplace = std::filesystem::absolute(to).parent_path();
+    const auto moment = moment_of(arguments.moment);
+    if (!moment) return fail(Exit::usage, moment.error());
+    source.moment = *moment;
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    if (const auto one = chosen(**store, source); !one) return one.error();
+    if (auto found = check_source(source); !found) return fail(Exit::usage, found.error());
+    if (parse_utc(arguments.to))
+        return fail(Exit::usage,
+                    "--to " + arguments.to +
+                        ": looks like a time; use --at for the time and --to for the output file");
+    if (present(to)) return fail(Exit::usage, arguments.to + ": already exists");
+    const auto got = fetch(source, to);
+    if (!got) return unusable(got.error());
+    if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
+        std::filesystem::remove(to, error);
+        return fail(Exit::refused, agreed.error());
+    }
+    if (prints) return print(to);
+    const auto file = std::filesystem::absolute(to);
+    for (const auto& path : {file, file.parent_path()})
+        if (auto synced = sync(path); !synced) return fail(Exit::failed, synced.error());
+    std::cout << got->title << ": written to " << arguments.to
+              << "; to create a cluster from it: quorate up --from " << arguments.to
+              << "; without Quorate: etcdutl snapshot restore " << arguments.to
+              << " (up to etcd 3.5, use etcdctl)" << std::endl;
+    return Exit::ok;
+}
+
+Exit verify(const SnapshotArguments& arguments) {
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    const auto etcd = find_etcd(arguments.etcd);
+    if (!etcd) return fail(Exit::usage, etcd.error());
+    if (auto tool = host::restore_tool(etcd->path, etcd->version); !tool)
+        return fail(Exit::usage, tool.error());
+    const auto one = chosen(**store, source_of(arguments));
+    if (!one) return one.error();
+    std::error_code error;
+    const auto workplace = std::filesystem::temp_directory_path(error);
+    const auto served = host::verify_snapshot(
+        **store, *one, {etcd->path, etcd->version, workplace, arguments.source.private_key});
+    if (!served) return unusable(served.error());
+    std::cout << one->name << ": etcd " << to_text(etcd->version) << " restored it and served "
+              << render_keys(served->keys) << " at revision " << served->revision.value
+              << std::endl;
+    return Exit::ok;
+}
+
+Exit erase(const SnapshotArguments& arguments) {
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    const auto objects = (*store)->objects();
+    if (!objects) return fail(Exit::failed, objects.error());
+    for (const std::string& name : arguments.names)
+        if (std::none_of(objects->begin(), objects->end(), [&](const store::Object& object) {
+                return object.name == revisions::manifest_object(name);
+            }))
+            return fail(Exit::usage, name + ": no such snapshot; see quorate snapshot list");
+    for (const std::string& name : arguments.names) {
+        if (auto gone = revisions::delete_snapshot(**store, *objects, name); !gone)
+            return fail(Exit::failed, gone.error());
+        std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
+    }
+    return Exit::ok;
+}
+
+Exit prune(const SnapshotArguments& arguments) {
+    const auto keep = revisions::parse_retention(arguments.keep);
+    if (!keep) return fail(Exit::usage, "--keep: " + text_of(keep.error()));
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    const auto listed = revisions::list_snapshots(**store);
+    if (!listed) return fail(Exit::failed, listed.error());
+    const Surplus surplus = find_surplus(*listed, {*keep, clock::wall()});
+    std::cout << render(surplus);
+    const std::size_t count = surplus.count();
+    if (!arguments.yes) {
+        std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes to delete")
+                  << std::endl;
+        return Exit::ok;
+    }
+    if (auto gone = delete_surplus(**store, *listed, surplus); !gone)
+        return fail(Exit::failed, gone.error());
+    std::cout << "deleted " << count << std::endl;
+    return Exit::ok;
+}
+
+// Proves the whole way before the first night.
+Exit check(const SnapshotArguments& arguments) {
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    if (auto works = store::check_store(**store); !works) return fail(Exit::failed, works.error());
+    std::cout << "snapshots can be written, listed, read and deleted in this store" << std::endl;
+    return Exit::ok;
+}
+
+// The words of a verb that reads one snapshot.
+Words named(const char* verb, const SnapshotArguments& arguments) {
+    Words words{verb, arguments.store};
+    if (!arguments.source.name.empty()) words.push_back(arguments.source.name);
+    for (std::string& word : choice_words(arguments.source))
+        words.push_back(std::move(word));
+    return words;
+}
+
+}  // namespace
+
+void add_snapshot(const Verb& program) {
+    const Verb verb = program.add_verb("snapshot", "takes and manages snapshots of etcd");
+    auto arguments = std::make_shared<CreateArguments>();
+    const Verb created = verb.add_verb("create", "takes a snapshot from a serving member");
+    created.add_option("store", arguments->store, store_help).required();
+    created.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    created.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    created
+        .add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
+        .needs("--endpoint");
+    created
+        .add_option("--data", arguments->data,
+                    "data directory of a stopped member, or DIR/replica-K")
+        .excludes({"--endpoint"});
+    created.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
+        .needs("--data");
+    add_give_up(created, arguments->give_up);
+    add_new_snapshot(created, *arguments);
+    created.runs([arguments] { return create(*arguments); });
+    add_follow(verb);
+    const auto add_dir = [arguments](const Verb& one) {
+        one.add_option("--dir", arguments->dir,
+                       "directory of a cluster that remembers the credentials of this store")
+            .show_default();
+    };
+    add_snapshots_of_store(verb, {add_dir, [arguments](const Words& words) {
+                                      use_remembered_variables(home_at(arguments->dir),
+                                                               words.at(1));
+                                      return std::nullopt;
+                                  }});
+}
+
+void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
+    auto arguments = std::make_shared<SnapshotArguments>();
+    const auto add = [&](const char* name, const char* help) {
+        const Verb one = verb.add_verb(name, help);
+        one.add_option("store", arguments->store, store_help).required();
+        elsewhere.add_options(one);
+        return one;
+    };
+    const auto runs = [&](const Verb& one, Exit (*here)(const SnapshotArguments&),
+                          const std::function<Words(const SnapshotArguments&)>& words) {
+        one.runs([arguments, run = elsewhere.run, here, words] {
+            const auto there = run(words(*arguments));
+            return there ? *there : here(*arguments);
+        });
+    };
+    const Verb listed = add("list", "lists snapshots with time, revision, size and verification");
+    add_output(listed, arguments->output);
+    runs(listed, list, [](const auto& a) { return Words{"list", a.store, "--output", a.output}; });
+
+    const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
+    got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
+    got.add_option("--to", arguments->to, "output file, or - for stdout").required();
+    add_source_options(got, arguments->source, arguments->moment, "--at");
+    add_give_up(got, arguments->give_up);
+    runs(got, get, [](const auto& a) {
+        Words words = named("get", a);
+        if (a.moment.time) words.insert(words.end(), {"--at", *a.moment.time});
+        if (a.moment.revision)
+            words.insert(words.end(), {"--revision", std::to_string(*a.moment.revision)});
+        if (a.moment.deleted_key)
+            words.insert(words.end(), {"--before-delete", *a.moment.deleted_key});
+        if (!a.give_up.empty()) words.insert(words.end(), {"--give-up", words_of(a.give_up)});
+        words.insert(words.end(), {"--to", a.to});
+        return words;
+    });
+
+    const Verb verified =
+        add("verify", "verifies a snapshot by restoring it into a temporary etcd");
+    verified.add_option("name", arguments->source.name, "snapshot name; default: the newest");
+    verified.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
+    add_choice_options(verified, arguments->source);
+    runs(verified, verify, [](const auto& a) { return named("verify", a); });
+
+    const Verb deleted = add("delete", "deletes the named snapshots");
+    deleted.add_option("names", arguments->names, "snapshots, as shown by list").required();
+    runs(deleted, erase, [](const auto& a) {
+        Words words{"delete", a.store};
+        words.insert(words.end(), a.names.begin(), a.names.end());
+        return words;
+    });
+
+    const Verb pruned = add("prune", "deletes snapshots that the retention rules do not keep");
+    pruned
+        .add_option(
+            "--keep", arguments->keep,
+            "retention rules, such as last=3,hourly=24,daily=7,weekly=5,monthly=12,within=2d")
+        .required();
+    pruned.add_flag("--yes", arguments->yes,
+                    "delete the snapshots; by default they are only listed");
+    runs(pruned, prune, [](const auto& a) {
+        Words words{"prune", a.store, "--keep", a.keep};
+        if (a.yes) words.push_back("--yes");
+        return words;
+    });
+
+    const Verb checked = add("check", "tests that backups, restores and pruning work in a store");
+    runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });
+}
+
+}  // namespace quorate::cli

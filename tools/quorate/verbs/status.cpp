@@ -1,0 +1,84 @@
+// quorate status: one line for each replica, and the state of the cluster.
+#include <ctime>
+#include <iostream>
+
+#include "adapters/places/machine/desired.hpp"
+#include "tools/quorate/interrupted.hpp"
+#include "tools/quorate/kubernetes/picture.hpp"
+#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/target.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct StatusArguments : TargetArguments {
+    bool own = false;
+};
+
+// A remote caller has a deadline of its own. With a short one here, a slow agent would look silent
+// to it.
+constexpr Span own_deadline = seconds(10);
+
+// Prints the answers of the agents here without merging them, as a list of objects
+// (adapters/status/status.hpp). kubectl quorate collects them from several pods and merges them.
+Exit own(const local::Layout& layout) {
+    const std::vector<nlohmann::json> answers = ask_status(layout, own_deadline);
+    if (answers.empty())
+        return fail(Exit::unreachable,
+                    layout.root().string() +
+                        ": no agent answers; the agents may be busy or still starting");
+    std::cout << json_line(answers) << std::endl;
+    return Exit::ok;
+}
+
+Exit status_of_pods(const Target& target, const StatusArguments& arguments) {
+    const nlohmann::json picture = target.picture();
+    if (!printed(arguments, picture)) {
+        const auto width =
+            arguments.output == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
+        std::cout << render_replicas(picture, width, std::time(nullptr))
+                  << render_verdict(picture, target.cluster()->spoken()) << std::flush;
+    }
+    for (const nlohmann::json& pod : picture["pods"])
+        if (pod["answers"] == true) return Exit::ok;
+    return picture["pods"].empty() ? Exit::ok : Exit::unreachable;  // a paused cluster has no pods
+}
+
+Exit status(const StatusArguments& arguments) {
+    const auto target = Target::find(arguments, Target::Needs::agents);
+    if (!target) return target.error();
+    if (target->cluster()) return status_of_pods(*target, arguments);
+    const local::Layout& layout = *target->home();
+    if (arguments.own) return own(layout);
+    nlohmann::json status = cluster_status(layout);
+    const auto interrupted = find_interrupted(layout);
+    if (arguments.output == "json") {
+        status["interrupted"] = json_of(interrupted);
+        std::cout << json_lines(status) << std::endl;
+        return Exit::ok;
+    }
+    std::cout << render_status(status, Colour::none) << render(interrupted);
+    std::cout << std::flush;
+    // The agents keep using the last value that they read.
+    if (const auto desired = local::read_desired(layout.desired()); !desired)
+        warn(text_of(desired.error()));
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_status(const Verb& program, Reach reach) {
+    auto arguments = std::make_shared<StatusArguments>();
+    const Verb verb =
+        program.add_verb("status", "shows replicas, roles, readiness and the cluster's state");
+    arguments->add_cluster(verb, reach);
+    if (reach == Reach::locally)
+        verb.add_flag("--own", arguments->own,
+                      "print each local agent's own status as JSON, without querying other agents");
+    arguments->add_format(verb, kubectl::Formats::machine_and_wide);
+    verb.runs([arguments] { return status(*arguments); });
+}
+
+}  // namespace quorate::cli

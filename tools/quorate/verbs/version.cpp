@@ -1,0 +1,17 @@
+#include <iostream>
+
+#include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+void add_version(const Verb& program) {
+    const Verb verb = program.add_verb("version", "prints the version");
+    verb.runs([] {
+        std::cout << "quorate " << QUORATE_VERSION << "\nsupports etcd " << to_text(version_floor)
+                  << " or newer\n";
+        return Exit::ok;
+    });
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,48 @@
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/checks.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/target.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct WaitArguments : TargetArguments {
+    std::string state;
+    std::optional<std::int64_t> replicas;
+    std::string patience = "60s";
+};
+
+Exit wait(const WaitArguments& arguments) {
+    const auto timeout = duration_of("--timeout", arguments.patience);
+    if (!timeout) return Exit::usage;
+    if (arguments.state != "steady" && arguments.state != "quorum-lost" &&
+        arguments.state != "parked")
+        return fail(Exit::usage,
+                    "--for: \"" + arguments.state + "\" is not steady, quorum-lost or parked");
+    Awaited awaited{arguments.state, std::nullopt};
+    if (arguments.replicas) {
+        if (auto fine = check_replicas(*arguments.replicas); !fine)
+            return fail(Exit::usage, fine.error());
+        awaited.replicas = static_cast<std::uint32_t>(*arguments.replicas);
+    }
+    auto target = Target::find(arguments, Target::Needs::agents);
+    if (!target) return target.error();
+    return await(*target, awaited, *timeout);
+}
+
+}  // namespace
+
+void add_wait(const Verb& program, Reach reach) {
+    auto arguments = std::make_shared<WaitArguments>();
+    const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
+    verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
+    verb.add_option("--replicas", arguments->replicas,
+                    "also wait until the desired replica count has this value");
+    verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
+        .show_default();
+    arguments->timeout_flag = "--request-timeout";
+    arguments->add_cluster(verb, reach);
+    verb.runs([arguments] { return wait(*arguments); });
+}
+
+}  // namespace quorate::cli
