@@ -61,7 +61,7 @@ struct Words {
     std::string operator()(const EtcdSpawned& spawned) const {
         return "; etcd has pid " + std::to_string(spawned.pid);
     }
-    std::string operator()(const AuthorityGranted& granted) const {
+    std::string operator()(const LeaseGranted& granted) const {
         return "; fence " + std::to_string(granted.fence.value);
     }
     std::string operator()(const MemberList& list) const {
@@ -111,7 +111,7 @@ struct Seen {
         return "etcd exited with " + how +
                (seen.exit.last_line.empty() ? "" : ": " + seen.exit.last_line);
     }
-    std::string operator()(const AuthorityLost& seen) const {
+    std::string operator()(const LeaseLost& seen) const {
         return "membership lease lost: " + seen.why;
     }
     std::string operator()(const TimerFired&) const { return "time passed"; }
@@ -165,8 +165,8 @@ struct Wanted {
     std::string operator()(const WriteRecord& body) const {
         return "write record revision " + std::to_string(body.record.revision.value);
     }
-    std::string operator()(const AcquireAuthority&) const { return "acquire the membership lease"; }
-    std::string operator()(const ReleaseAuthority&) const { return "release the membership lease"; }
+    std::string operator()(const AcquireLease&) const { return "acquire the membership lease"; }
+    std::string operator()(const ReleaseLease&) const { return "release the membership lease"; }
     std::string operator()(const ListMembers&) const { return "list members"; }
     std::string operator()(const AddLearner& body) const {
         return "add replica " + ordinal_text(body.ordinal) + " as a learner";
@@ -279,7 +279,7 @@ std::string phase_name(Machine machine, std::uint8_t phase) {
         case Machine::membership_change:
             return name(ChangePhase{});
         case Machine::authority:
-            return name(AuthorityPhase{});
+            return name(LeasePhase{});
         case Machine::look:
             return {};
         case Machine::alarm:
@@ -347,7 +347,7 @@ std::vector<LifecycleRules> all_rules() {
             {Machine::member, member_rules()},
             {Machine::cluster, cluster_rules()},
             {Machine::membership_change, membership_change_rules()},
-            {Machine::authority, authority_rules()},
+            {Machine::authority, lease_rules()},
             {Machine::alarm, alarm_rules()},
             {Machine::space, space_rules()},
             {Machine::backup, backup_rules()}};

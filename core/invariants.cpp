@@ -82,7 +82,7 @@ class Check {
 
     void authority(Fence fence, const char* what) {
         ++counts_.changes;
-        if (fence.value == 0 || state_.authority.phase != AuthorityPhase::holding)
+        if (fence.value == 0 || state_.lease.phase != LeasePhase::holding)
             found("S11", std::string("membership is changed without the lease: ") + what);
     }
 

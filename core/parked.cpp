@@ -52,9 +52,9 @@ std::vector<Parked> parked_causes(const State& state) {
         causes.push_back({ParkedBy::record, std::nullopt,
                           "the cluster record cannot be read: " + facts.record_unreadable,
                           unreadable_record_step});
-    if (!facts.unknown_event.empty())
+    if (!facts.halted_because.empty())
         causes.push_back({ParkedBy::release, self,
-                          "this agent stopped making decisions: " + facts.unknown_event,
+                          "this agent stopped making decisions: " + facts.halted_because,
                           unknown_event_step});
     return causes;
 }

@@ -74,9 +74,9 @@ class Stepping {
         bool moved = apply(Machine::replica, state_.replica, turn_replica(state_), self);
         moved |= apply(Machine::volume, state_.volume, turn_volume(state_), self);
         moved |= apply(Machine::process, state_.process, turn_process(state_), self);
-        const bool halted = !state_.facts.unknown_event.empty();
+        const bool halted = !state_.facts.halted_because.empty();
         if (!halted) moved |= turn_members();
-        moved |= apply(Machine::authority, state_.authority, turn_authority(state_), self);
+        moved |= apply(Machine::authority, state_.lease, turn_lease(state_), self);
         moved |= apply(Machine::backup, state_.backup, turn_backup(state_), self);
         if (!halted) moved |= turn_what_acts_on_the_cluster();
         return moved;
@@ -106,7 +106,7 @@ class Stepping {
         return moved;
     }
 
-    // Drops a membership change when this agent no longer leads it. The agent that has authority
+    // Drops a membership change when this agent no longer leads it. The agent that has the lease
     // next finds the next step from the member list and the record.
     bool drops_the_change() const {
         return state_.cluster.phase == ClusterPhase::following ||
@@ -197,26 +197,26 @@ class Stepping {
     void track_work() {
         const auto view = plan_view(state_);
         bool work = work_is_visible(state_);
-        if (state_.authority.phase == AuthorityPhase::holding && view) {
+        if (state_.lease.phase == LeasePhase::holding && view) {
             const PlanKind kind = plan_membership(*view).kind;
             work = (kind != PlanKind::nothing && kind != PlanKind::wait) || doubt_is_work(state_) ||
                    space_is_work(state_);
         }
         if (!work)
-            state_.authority.work_since.reset();
-        else if (!state_.authority.work_since)
-            state_.authority.work_since = state_.now;
+            state_.lease.work_since.reset();
+        else if (!state_.lease.work_since)
+            state_.lease.work_since = state_.now;
     }
 
     // This agent makes no more decisions beyond its own replica. An etcd that serves keeps running:
     // all agents may meet the same mistake, and it must not cost the cluster its quorum.
     void halt(std::string why) {
-        state_.facts.unknown_event = std::move(why);
+        state_.facts.halted_because = std::move(why);
         if (state_.replica.phase != ReplicaPhase::serving) park();
     }
     void park() {
         state_.replica.phase = ReplicaPhase::parked;
-        state_.replica.reason = state_.facts.unknown_event;
+        state_.replica.reason = state_.facts.halted_because;
         state_.replica.next_step = "report a bug and attach the journal";
     }
 

@@ -46,7 +46,7 @@
 #include "core/rules/readiness.hpp"
 #include "core/wire/digest.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // Probes and commands wait for the network most of the time. One thread per replica would be more
@@ -70,7 +70,7 @@ int fail(const Failure& failure, int code) {
 
 std::optional<etcd::Tls> tls_of(const AgentConfig& config, const std::string& name) {
     if (!config.tls) return std::nullopt;
-    const std::filesystem::path& pki = config.places.pki;
+    const std::filesystem::path& pki = config.paths.pki;
     return etcd::Tls{pki / "ca.crt", pki / (name + ".crt"), pki / (name + ".key")};
 }
 
@@ -125,7 +125,7 @@ class Agent {
                 {[this](Observation o) { post(std::move(o)); },
                  [this]() -> const Facts& { return engine_.state().facts; }}),
           wake_timer_(loop_),
-          jump_timer_(loop_),
+          tick_timer_(loop_),
           stop_signals_(loop_, {SIGTERM, SIGINT}) {
         journal_->on_record([this](const Record& record) { log_record(record); });
         if (config_.certificates)
@@ -159,7 +159,7 @@ class Agent {
         if (auto served = serve_people(); !served) return fail(served.error(), exit_failed);
         stop_signals_.listen([this](int) { stop_asked(); });
         pass_signals_on();
-        await_jump();
+        tick();
         if (certificates_) certificates_->start();
         if (backup_) backup_->refresh();
         start_peer_exchange();
@@ -340,8 +340,8 @@ class Agent {
         passed_on_->listen([this](int number) { control_plane_->signal(number); });
     }
 
-    void await_jump() {
-        jump_timer_.set(seconds(1), [this] {
+    void tick() {
+        tick_timer_.set(seconds(1), [this] {
             const Span jump = jumps_.jumped();
             if (jump > jump_worth_logging || jump < Span{-jump_worth_logging.us})
                 log_->line(log::Level::warning, "the system clock jumped by " +
@@ -353,7 +353,7 @@ class Agent {
             publish();  // indexes change without events; this shows them to people
             leave_without_last_write();
             announce();
-            await_jump();
+            tick();
         });
     }
 
@@ -362,7 +362,7 @@ class Agent {
         for (const Problem& problem : problems())
             findings.push_back(finding_of(problem, config_.self));
         if (const auto problem = backup_report().problem) findings.push_back(*problem);
-        const Prompt prompt = prompt_of(settings_, config_.places.volume.parent_path());
+        const Prompt prompt = prompt_of(settings_, config_.paths.volume.parent_path());
         for (Notice& notice : announcer_.news(findings, prompt, clock_.now())) {
             log_->line(log::Level::warning, notice.text);
             if (notices_) notices_->report(std::move(notice));
@@ -466,7 +466,7 @@ class Agent {
     }
 
     const AgentConfig config_;
-    const std::shared_ptr<Store> store_;
+    const std::shared_ptr<RecordStore> store_;
     const std::shared_ptr<Notices> notices_;
     const std::shared_ptr<Conditions> conditions_;
     Settings settings_;
@@ -487,7 +487,7 @@ class Agent {
     Engine engine_;
     StoreFeed feed_;
     Timer wake_timer_;
-    Timer jump_timer_;
+    Timer tick_timer_;
     Signals stop_signals_;
     std::optional<Signals> passed_on_;  // to the control plane
     metrics::Metrics metrics_{config_.self};
@@ -513,26 +513,26 @@ int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare
     // memory that none of them uses.
     ::mallopt(M_ARENA_MAX, 2);
     process::raise_limit_of_open_files();
-    const Places places = config.places;
-    for (const std::filesystem::path& file : {places.etcd_log, places.lock}) {
+    const Paths paths = config.paths;
+    for (const std::filesystem::path& file : {paths.etcd_log, paths.lock}) {
         std::error_code error;
         std::filesystem::create_directories(file.parent_path(), error);
         if (error)
             return fail({FailureKind::refused, error.message(), file.parent_path()}, exit_failed);
     }
     for (const std::filesystem::path& of_earlier_releases :
-         {places.journal, places.etcd_log.parent_path()})
+         {paths.journal, paths.etcd_log.parent_path()})
         keep_private(of_earlier_releases);
-    auto lock = local::FileLock::attempt(places.lock);
+    auto lock = machine::FileLock::attempt(paths.lock);
     if (!lock) return fail(lock.error(), exit_failed);
-    auto log = places.agent_log.empty() ? log::Log::to_stderr() : log::Log::open(places.agent_log);
+    auto log = paths.agent_log.empty() ? log::Log::to_stderr() : log::Log::open(paths.agent_log);
     if (!log) return fail(log.error(), exit_failed);
     // Before anything on the volume is read: no other process may be writing to it.
-    if (auto ended = process::stop_leftover(places.etcd_pid, config.policy.stop_grace); !ended)
+    if (auto ended = process::stop_leftover(paths.etcd_pid, config.policy.stop_grace); !ended)
         return fail(ended.error(), exit_failed);
     auto opening = std::async(
         std::launch::async,
-        [journal = places.journal, max = Bytes{config.journal_bytes_max},
+        [journal = paths.journal, max = Bytes{config.journal_bytes_max},
          owner = config.network.members.at(config.self.value).name, release = config.release] {
             return Journaling::open(journal, owner, release, max, clock::wall());
         });
@@ -545,4 +545,4 @@ int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare
     return agent.run();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

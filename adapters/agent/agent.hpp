@@ -21,19 +21,19 @@
 #include "adapters/config/paths.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // What differs between the forms of the product: the store, and the watch that reports its changes
 // on the agent's loop.
 struct SharedStore {
-    std::shared_ptr<Store> store;
+    std::shared_ptr<RecordStore> store;
     std::function<std::unique_ptr<StoreWatch>(Loop&)> watch;
     // null: people read only the log
     std::shared_ptr<Notices> notices = {};
     std::shared_ptr<Conditions> conditions = {};
 };
 
-// Work to do before an agent runs. It may complete the configuration, except `self`, `places`,
+// Work to do before an agent runs. It may complete the configuration, except `self`, `paths`,
 // `policy` and the size of the journal. Not 0: an exit code; the cause has been printed.
 using Preparation = std::function<int(AgentConfig&)>;
 
@@ -42,4 +42,4 @@ using Preparation = std::function<int(AgentConfig&)>;
 // journal is opened while `prepare` runs: one waits for the disk, the other for the network.
 int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare = {});
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

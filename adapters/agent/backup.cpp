@@ -8,7 +8,7 @@
 #include "adapters/http/client.hpp"
 #include "adapters/pki/signing_key.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr Span secrets_period = minutes(1);  // as often as a kubelet updates a mounted Secret
@@ -267,4 +267,4 @@ Finding Backup::problem_of(BackupHealth health) const {
     return problem;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

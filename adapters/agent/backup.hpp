@@ -17,7 +17,7 @@
 #include "adapters/log/log.hpp"
 #include "adapters/status/backup_report.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // The pod that BackupSettings::pod names serves its program's report here.
 inline constexpr std::uint16_t backup_pod_port = 2390;
@@ -74,4 +74,4 @@ class Backup {
     std::optional<Instant> exited_at_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

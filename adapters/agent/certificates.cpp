@@ -7,7 +7,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/peer/signed_report.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // After a failure: a file that was put back is found before an hour is over.
@@ -184,4 +184,4 @@ std::string Certificates::warning() const {
                                : what + "; renewal failed: " + complained_;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -20,7 +20,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // etcd's two certificates, for these host names, and the agent's own, all signed by the authority
 // in this directory.
@@ -72,4 +72,4 @@ class Certificates {
     std::string complained_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

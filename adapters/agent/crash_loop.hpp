@@ -8,7 +8,7 @@
 
 #include "core/base/instant.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class CrashLoop {
   public:
@@ -42,4 +42,4 @@ class CrashLoop {
     Span gap_before_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

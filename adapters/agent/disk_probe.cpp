@@ -10,7 +10,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 bool ends_within(const std::shared_future<int>& writing, Span span) {
@@ -40,4 +40,4 @@ std::optional<Span> DiskProbe::stalled_for(const std::filesystem::path& folder) 
     return clock::since_boot() - began;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

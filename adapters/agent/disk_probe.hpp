@@ -8,7 +8,7 @@
 
 #include "core/base/instant.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // Writes the folder's timestamp, which needs no space and leaves no file among etcd's. Returns the
 // errno if the storage is at fault, else 0.
@@ -31,4 +31,4 @@ class DiskProbe {
     std::shared_future<int> writing_;  // its error is left to Health
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

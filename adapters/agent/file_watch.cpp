@@ -7,14 +7,15 @@
 #include <cerrno>
 #include <cstring>
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr Span slow_look = seconds(5);
 
 }  // namespace
 
-FileWatch::FileWatch(Loop& loop, std::shared_ptr<Store> store, std::filesystem::path directory)
+FileWatch::FileWatch(Loop& loop, std::shared_ptr<RecordStore> store,
+                     std::filesystem::path directory)
     : events_(loop), timer_(loop), store_(std::move(store)), directory_(std::move(directory)) {}
 
 FileWatch::~FileWatch() = default;
@@ -58,4 +59,4 @@ void FileWatch::await_look() {
     });
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

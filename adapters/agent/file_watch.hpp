@@ -9,11 +9,11 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/base/record_store.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class FileWatch final : public StoreWatch {
   public:
-    FileWatch(Loop& loop, std::shared_ptr<Store> store, std::filesystem::path directory);
+    FileWatch(Loop& loop, std::shared_ptr<RecordStore> store, std::filesystem::path directory);
     ~FileWatch() override;
     Result<void> start(StoreNews news) override;
 
@@ -24,9 +24,9 @@ class FileWatch final : public StoreWatch {
 
     Descriptor events_;
     Timer timer_;
-    std::shared_ptr<Store> store_;
+    std::shared_ptr<RecordStore> store_;
     std::filesystem::path directory_;
     StoreNews news_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -9,7 +9,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/status/causes.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // A full check costs a TLS handshake and an fsync. The checks between them only look for the files.
@@ -99,7 +99,7 @@ void Health::check(bool has_served) {
     }
     checking_for_ = Span{};
     tasks_.run([this, has_served, full, pid = run_.pid] {
-        const std::filesystem::path member = config_.places.volume / "etcd" / "member";
+        const std::filesystem::path member = config_.paths.volume / "etcd" / "member";
         Findings found;
         found.began = clock::wall();
         // An etcd that has not served yet may still be creating its files.
@@ -200,4 +200,4 @@ std::vector<Problem> Health::problems(const State& state) const {
     return all;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -15,7 +15,7 @@
 #include "adapters/status/problem.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // An agent or a disk that is silent for so long hangs. A busy one takes a few seconds at most.
 inline constexpr Span hangs_after = seconds(10);
@@ -73,4 +73,4 @@ class Health {
     Tasks tasks_;  // its own thread, which may hang with the disk
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

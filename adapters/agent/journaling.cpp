@@ -12,7 +12,7 @@
 #include "core/wire/event.hpp"
 #include "core/wire/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr Span deletion_takes = seconds(1);
@@ -173,4 +173,4 @@ void Journaling::keep_small(const State& state) {
     if (auto pruned = journal_->prune(); !pruned) failure_ = pruned.error().what;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -10,7 +10,7 @@
 #include "adapters/journal/journal.hpp"
 #include "core/engine/ports.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Journaling final : public JournalPort {
   public:
@@ -58,4 +58,4 @@ class Journaling final : public JournalPort {
     std::function<void(const Record&)> listener_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

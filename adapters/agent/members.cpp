@@ -2,7 +2,7 @@
 
 #include "core/base/check.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 std::shared_ptr<etcd::Client> Members::client(Ordinal ordinal) {
     const std::lock_guard guard(mutex_);
@@ -39,4 +39,4 @@ bool Members::turn(Ordinal ordinal) {
     return true;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

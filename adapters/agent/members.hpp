@@ -11,7 +11,7 @@
 #include "adapters/etcd/client.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Members {
   public:
@@ -52,4 +52,4 @@ class Members {
     std::map<std::uint32_t, Ways> ways_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -15,7 +15,7 @@
 #include "adapters/etcd/url.hpp"
 #include "core/base/check.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // Half of the maximum number of replicas: a lookup that blocks delays few others.
@@ -132,4 +132,4 @@ void Names::answered(const std::string& host, const LookedUp& found) {
 
 void Names::stop() { tasks_.stop(); }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -12,7 +12,7 @@
 #include "core/base/instant.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 enum class Lookup {
     answered,   // DNS gave an address, or answered that there is no such name
@@ -72,4 +72,4 @@ class Names {
     std::map<std::string, Known> known_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

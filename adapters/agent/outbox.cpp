@@ -12,7 +12,7 @@
 #include "adapters/seed/rebuild.hpp"
 #include "core/base/limits.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr std::size_t store_threads = 2;
@@ -51,7 +51,7 @@ constexpr const char* other_number = "the desired replica count has changed";
 CommandEnded not_as_assumed(CommandId id, const char* why) {
     return {id, Refused{Refusal::precondition, why}, Nothing{}};
 }
-CommandEnded without_authority(CommandId id) {
+CommandEnded without_lease(CommandId id) {
     return not_as_assumed(id, "this agent no longer holds the membership lease");
 }
 
@@ -119,19 +119,19 @@ std::string locked_by(const disk::Volume& volume) {
 
 std::vector<std::string> authorities_of_etcd(const AgentConfig& config) {
     if (!config.tls) return {};
-    const auto text = read_file(config.places.pki / "ca.crt");
+    const auto text = read_file(config.paths.pki / "ca.crt");
     return text && *text ? pki::fingerprints_in(**text) : std::vector<std::string>();
 }
 
 }  // namespace
 
-Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, Store& store,
+Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, RecordStore& store,
                Tasks& tasks, Members& members, Prober& prober, Hooks hooks)
     : loop_(loop),
       config_(config),
       settings_(settings),
       store_(store),
-      volume_{config.places.volume},
+      volume_{config.paths.volume},
       former_data_(loop, volume_tasks_, volume_, hooks.log),
       store_tasks_(loop, store_threads),
       volume_tasks_(loop, 1),
@@ -144,7 +144,7 @@ Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, 
 
 Outbox::~Outbox() = default;
 
-struct Outbox::Carry {
+struct Outbox::Execute {
     Outbox& box;
     const Command& command;
     Span deadline;
@@ -234,8 +234,8 @@ struct Outbox::Carry {
             });
         });
     }
-    void operator()(const AcquireAuthority& body) const { box.acquired(command, body); }
-    void operator()(const ReleaseAuthority& body) const {
+    void operator()(const AcquireLease& body) const { box.acquired(command, body); }
+    void operator()(const ReleaseLease& body) const {
         box.held_ = Fence{};
         box.renew_timer_.cancel();
         box.at_store(command, [&store = box.store_, fence = body.fence](CommandId id) {
@@ -251,7 +251,7 @@ struct Outbox::Carry {
     }
     void operator()(const AddLearner& body) const {
         box.prober_.expect_change(body.ordinal);
-        under_authority(
+        under_lease(
             body.via, body.fence,
             [url = body.peer_url, d = deadline](etcd::Client& client, CommandId id) {
                 return answered(id, client.add_learner(url, d), [](etcd::Added added) {
@@ -261,26 +261,25 @@ struct Outbox::Carry {
     }
     void operator()(const PromoteMember& body) const {
         box.prober_.expect_change(body.member_id);
-        under_authority(
-            body.via, body.fence,
-            [member = body.member_id, d = deadline](etcd::Client& client, CommandId id) {
-                return answered(id, client.promote(member, d));
-            });
+        under_lease(body.via, body.fence,
+                    [member = body.member_id, d = deadline](etcd::Client& client, CommandId id) {
+                        return answered(id, client.promote(member, d));
+                    });
     }
     void operator()(const RemoveMember& body) const {
-        under_authority(body.via, body.fence,
-                        [self = &box, assumed = box.hooks_.desired(), member = body.member_id,
-                         d = deadline](etcd::Client& client, CommandId id) {
-                            if (self->others_are_desired(assumed))
-                                return not_as_assumed(id, other_number);
-                            return answered(id, client.remove(member, d));
-                        });
+        under_lease(body.via, body.fence,
+                    [self = &box, assumed = box.hooks_.desired(), member = body.member_id,
+                     d = deadline](etcd::Client& client, CommandId id) {
+                        if (self->others_are_desired(assumed))
+                            return not_as_assumed(id, other_number);
+                        return answered(id, client.remove(member, d));
+                    });
     }
     void operator()(const MoveLeader& body) const {
-        under_authority(body.via, body.fence,
-                        [to = body.to, d = deadline](etcd::Client& client, CommandId id) {
-                            return answered(id, client.move_leader(to, d));
-                        });
+        under_lease(body.via, body.fence,
+                    [to = body.to, d = deadline](etcd::Client& client, CommandId id) {
+                        return answered(id, client.move_leader(to, d));
+                    });
     }
     void operator()(const CompareContent& body) const {
         box.on_worker(command, [&members = box.members_, body, d = deadline](CommandId id) {
@@ -288,13 +287,13 @@ struct Outbox::Carry {
         });
     }
     void operator()(const DisarmCorrupt& body) const {
-        under_authority(body.via, body.fence,
-                        [ids = body.accused, d = deadline](etcd::Client& client, CommandId id) {
-                            return disarmed(client, id, etcd::AlarmKind::corrupt, ids, d);
-                        });
+        under_lease(body.via, body.fence,
+                    [ids = body.accused, d = deadline](etcd::Client& client, CommandId id) {
+                        return disarmed(client, id, etcd::AlarmKind::corrupt, ids, d);
+                    });
     }
     void operator()(const Compact& body) const {
-        under_authority(
+        under_lease(
             body.via, body.fence, [at = body.at, d = deadline](etcd::Client& client, CommandId id) {
                 // A real compaction to 0 can make etcd raise the CORRUPT alarm
                 // (docs/etcd-facts.md#content-hashes).
@@ -308,7 +307,7 @@ struct Outbox::Carry {
                         client = box.members_.client(body.replica)] {
             CommandEnded outcome = self->still_fenced(body.fence)
                                        ? answered(id, client->defragment(d * 30))
-                                       : without_authority(id);
+                                       : without_lease(id);
             return std::function<void()>([self, body, outcome = std::move(outcome)] {
                 self->ended(outcome);
                 self->prober_.forget(body.replica);  // its size has changed
@@ -316,7 +315,7 @@ struct Outbox::Carry {
         });
     }
     void operator()(const DisarmNospace& body) const {
-        under_authority(body.via, body.fence, [d = deadline](etcd::Client& client, CommandId id) {
+        under_lease(body.via, body.fence, [d = deadline](etcd::Client& client, CommandId id) {
             auto listed = client.alarms(d);
             const auto* alarms = std::get_if<std::vector<etcd::Alarm>>(&listed);
             if (alarms == nullptr)
@@ -335,12 +334,12 @@ struct Outbox::Carry {
 
   private:
     template <class Ask>
-    void under_authority(Ordinal via, Fence fence, Ask ask) const {
+    void under_lease(Ordinal via, Fence fence, Ask ask) const {
         auto* self = &box;
         const Instant given_up = clock::since_boot() + deadline;
         box.on_worker(
             command, [self, fence, ask, given_up, client = box.members_.client(via)](CommandId id) {
-                if (!self->still_fenced(fence)) return without_authority(id);
+                if (!self->still_fenced(fence)) return without_lease(id);
                 // An agent that hung for so long may have been overtaken: the core checks the facts
                 // again.
                 if (clock::since_boot() >= given_up)
@@ -352,7 +351,7 @@ struct Outbox::Carry {
 
 void Outbox::release(std::span<const Command> commands) {
     for (const Command& command : commands)
-        std::visit(Carry{*this, command, settings_.policy.command_deadline}, command.body);
+        std::visit(Execute{*this, command, settings_.policy.command_deadline}, command.body);
 }
 
 void Outbox::on_worker(const Command& command, Work work) { in(tasks_, command, std::move(work)); }
@@ -395,14 +394,14 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
         etcd_ready_ = std::move(*ready);
         spec.environment.push_back(etcd_ready_->variable());
     }
-    spec.log = config_.places.etcd_log;
-    spec.pid_file = config_.places.etcd_pid;
+    spec.log = config_.paths.etcd_log;
+    spec.pid_file = config_.paths.etcd_pid;
     if (auto leftover = process::stop_leftover(spec.pid_file, settings_.policy.stop_grace);
         !leftover) {
         ended({command.id, outcome_of(leftover.error(), Refusal::precondition), Nothing{}});
         return;
     }
-    // Read before etcd reads it. If the file is replaced in between, the former authority is noted,
+    // Read before etcd reads it. If the file is replaced in between, the former CA is noted,
     // and etcd is restarted once more than necessary.
     auto trusted = authorities_of_etcd(config_);
     auto child = process::Child::spawn(loop_, std::move(spec),
@@ -450,7 +449,7 @@ void Outbox::end_etcd(Span grace) {
     });
 }
 
-void Outbox::acquired(const Command& command, const AcquireAuthority& acquire) {
+void Outbox::acquired(const Command& command, const AcquireLease& acquire) {
     ttl_ = acquire.ttl;
     const Instant given_up =
         clock::since_boot() + settings_.policy.command_deadline + limits::outcome_grace;
@@ -466,7 +465,7 @@ void Outbox::acquired(const Command& command, const AcquireAuthority& acquire) {
             }
             held_ = *fence;
             renew_later();
-            ended({id, Done{}, AuthorityGranted{*fence}});
+            ended({id, Done{}, LeaseGranted{*fence}});
         });
     });
 }
@@ -482,7 +481,7 @@ void Outbox::renew_later() {
                     renew_later();
                 } else {
                     held_ = Fence{};
-                    hooks_.post(AuthorityLost{fence, renewed.error().what});
+                    hooks_.post(LeaseLost{fence, renewed.error().what});
                 }
             });
         });
@@ -499,4 +498,4 @@ void Outbox::abandon_etcd() {
     etcd_.reset();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

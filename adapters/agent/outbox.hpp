@@ -19,7 +19,7 @@
 #include "adapters/seed/former_data.hpp"
 #include "core/engine/ports.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Outbox final : public OutboxPort {
   public:
@@ -37,7 +37,7 @@ class Outbox final : public OutboxPort {
         std::function<void(bool)> run_backup;         // true: from now on; false: no longer
     };
 
-    Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, Store& store,
+    Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, RecordStore& store,
            Tasks& tasks, Members& members, Prober& prober, Hooks hooks);
     ~Outbox() override;
 
@@ -54,7 +54,7 @@ class Outbox final : public OutboxPort {
     void abandon_etcd();
 
   private:
-    struct Carry;  // one overload per command
+    struct Execute;  // one overload per command
 
     using Work = std::function<CommandEnded(CommandId)>;
     void on_worker(const Command& command, Work work);
@@ -65,7 +65,7 @@ class Outbox final : public OutboxPort {
     void stop_etcd(const Command& command, const StopEtcd& stop);
     void end_etcd(Span grace);
     void etcd_exited(const ChildExit& exit);
-    void acquired(const Command& command, const AcquireAuthority& acquire);
+    void acquired(const Command& command, const AcquireLease& acquire);
     void renew_later();
     bool still_fenced(Fence fence) const;
     bool others_are_desired(const std::optional<Desired>& assumed) const;
@@ -73,10 +73,10 @@ class Outbox final : public OutboxPort {
     Loop& loop_;
     const AgentConfig& config_;
     const Settings& settings_;
-    Store& store_;
+    RecordStore& store_;
     disk::Volume volume_;
     FormerDataKeeper former_data_;
-    // The store's own threads, so that a slow etcd does not delay the renewal of authority.
+    // The store's own threads, so that a slow etcd does not delay the renewal of the lease.
     Tasks store_tasks_;
     // Work on the volume, one task at a time. Storage that hangs delays nothing else.
     Tasks volume_tasks_;
@@ -95,4 +95,4 @@ class Outbox final : public OutboxPort {
     Span ttl_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

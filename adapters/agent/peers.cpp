@@ -7,7 +7,7 @@
 #include "core/facts/growth.hpp"
 #include "core/facts/memory.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // `Policy::peers_wait` depends on both: eight peers that all hang keep four threads busy for two
@@ -23,7 +23,7 @@ constexpr Span warn_period = minutes(1);
 constexpr Ordinal founding{0};
 
 peer::Files files_of(const AgentConfig& config) {
-    const std::filesystem::path& pki = config.places.pki;
+    const std::filesystem::path& pki = config.paths.pki;
     const std::string name = "agent-" + std::to_string(config.self.value);
     return {pki / "ca.crt", pki / (name + ".crt"), pki / (name + ".key")};
 }
@@ -205,4 +205,4 @@ std::optional<PeerReport> Peers::next_report() {
     return report;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

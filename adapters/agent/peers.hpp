@@ -24,7 +24,7 @@
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Peers {
   public:
@@ -114,4 +114,4 @@ class Peers {
     std::unique_ptr<peer::Server> server_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

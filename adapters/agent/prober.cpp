@@ -5,7 +5,7 @@
 #include "adapters/clock/clock.hpp"
 #include "core/facts/growth.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 Prober::Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
                Names* names)
@@ -159,4 +159,4 @@ bool Prober::due(const Target& target, const MemberStatus& status) const {
     return changed || clock::since_boot() >= target.posted_at + settings_.policy.heartbeat_period;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

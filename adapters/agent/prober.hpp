@@ -11,7 +11,7 @@
 #include "adapters/base/loop.hpp"
 #include "core/model/observation.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Prober {
   public:
@@ -75,4 +75,4 @@ class Prober {
     std::map<std::uint32_t, MemberStatus> latest_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -20,7 +20,7 @@
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // Enough for a live view and for `explain --last`; older ones are read from the journal.
@@ -53,7 +53,7 @@ struct Service::Shared {
     std::unique_ptr<api::Server> server;
 
     std::string status() {
-        const auto stalled = disk.stalled_for(config.places.volume / "etcd" / "member" / "wal");
+        const auto stalled = disk.stalled_for(config.paths.volume / "etcd" / "member" / "wal");
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
         now.size_reached = size_reached;
@@ -142,7 +142,7 @@ struct Service::Shared {
     // Does not wait for the agent's own work on the volume. Each of the two accepts what the other
     // has changed.
     Result<std::string> set_aside(const std::vector<std::filesystem::path>& purged) const {
-        const disk::Volume volume{config.places.volume};
+        const disk::Volume volume{config.paths.volume};
         if (auto done = disk::purge(volume, purged); !done) return tl::unexpected(done.error());
         const auto kept = disk::kept_data(volume);
         if (!kept) return tl::unexpected(kept.error());
@@ -150,7 +150,7 @@ struct Service::Shared {
     }
 
     Result<void> exported(const std::filesystem::path& path) const {
-        auto source = journal::open_read_only(config.places.journal);
+        auto source = journal::open_read_only(config.paths.journal);
         if (!source) return tl::unexpected(source.error());
         return journal::export_to_file(**source, path);
     }
@@ -166,7 +166,7 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
     shared->approve = std::move(approve);
     Shared* raw = shared.get();
     auto server = api::Server::start(
-        config.places.socket,
+        config.paths.socket,
         {[raw] { return raw->status(); },
          [raw](std::uint32_t last, std::optional<EventSeq> event) {
              return raw->recently(last, event);
@@ -202,4 +202,4 @@ void Service::publish(const State& state, StatusExtras extras) {
     shared_->published_at = clock::since_boot();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

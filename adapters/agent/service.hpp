@@ -12,7 +12,7 @@
 #include "adapters/status/status.hpp"
 #include "core/engine/ports.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class Service {
   public:
@@ -31,4 +31,4 @@ class Service {
     std::unique_ptr<Shared> shared_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -6,7 +6,7 @@
 
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 std::string seconds_of(Span span) {
@@ -125,4 +125,4 @@ void SideProgram::signal(int number) {
     if (child_) static_cast<void>(child_->signal(number).has_value());
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

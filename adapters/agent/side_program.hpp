@@ -20,7 +20,7 @@
 #include "core/base/instant.hpp"
 #include "core/rules/backoff.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 enum class EtcdUse { usable, not_usable };
 
@@ -75,4 +75,4 @@ class SideProgram {
     std::unique_ptr<process::Child> child_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

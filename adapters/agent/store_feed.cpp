@@ -4,10 +4,10 @@
 
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
-StoreFeed::StoreFeed(Loop& loop, Store& store, std::unique_ptr<StoreWatch> watch, log::Log& log,
-                     Span desired_wait, Hooks hooks)
+StoreFeed::StoreFeed(Loop& loop, RecordStore& store, std::unique_ptr<StoreWatch> watch,
+                     log::Log& log, Span desired_wait, Hooks hooks)
     : store_(store),
       log_(log),
       desired_wait_(desired_wait),
@@ -88,4 +88,4 @@ void StoreFeed::learn_what_a_stop_means() {
     });
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

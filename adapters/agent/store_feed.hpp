@@ -13,7 +13,7 @@
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class StoreFeed {
   public:
@@ -23,7 +23,7 @@ class StoreFeed {
     };
 
     // `desired_wait`: how long a stop request waits for a store that does not answer.
-    StoreFeed(Loop& loop, Store& store, std::unique_ptr<StoreWatch> watch, log::Log& log,
+    StoreFeed(Loop& loop, RecordStore& store, std::unique_ptr<StoreWatch> watch, log::Log& log,
               Span desired_wait, Hooks hooks);
 
     Result<void> start();
@@ -40,7 +40,7 @@ class StoreFeed {
     void complain(const Failure& failure);
     void learn_what_a_stop_means();
 
-    Store& store_;
+    RecordStore& store_;
     log::Log& log_;
     Span desired_wait_;
     Hooks hooks_;
@@ -53,4 +53,4 @@ class StoreFeed {
     Instant stop_asked_at_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -25,9 +25,9 @@ struct Swapped {
     std::optional<ClusterRecord> now;
 };
 
-class Store {
+class RecordStore {
   public:
-    virtual ~Store() = default;
+    virtual ~RecordStore() = default;
 
     // nullopt: no number of replicas is set yet.
     virtual Result<std::optional<Desired>> desired() = 0;
@@ -37,16 +37,16 @@ class Store {
     // Compare-and-swap on the revision. A fence older than the newest one is a conflict too (S11).
     virtual Result<Swapped> swap(const WriteRecord& write) = 0;
 
-    // Takes authority over the membership. Refused while another agent holds it. Each grant has a
-    // higher fence than all earlier ones. An agent that already holds authority gets a new grant.
+    // Takes the lease over the membership. Refused while another agent holds it. Each grant has a
+    // higher fence than all earlier ones. An agent that already holds the lease gets a new grant.
     virtual Result<Fence> acquire(Span ttl) = 0;
-    // Refused when another agent has taken authority since.
+    // Refused when another agent has taken the lease since.
     virtual Result<void> renew(Fence fence, Span ttl) = 0;
-    // Does nothing when this agent no longer holds authority.
+    // Does nothing when this agent no longer holds the lease.
     virtual Result<void> release(Fence fence) = 0;
-    // Whether this agent holds authority with this fence for at least `margin` longer.
+    // Whether this agent holds the lease with this fence for at least `margin` longer.
     virtual Result<bool> holds(Fence fence, Span margin) = 0;
-    // The holder, as far as known without a request; for people. nullopt: no agent holds authority.
+    // The holder, as far as known without a request; for people. nullopt: no agent holds the lease.
     virtual std::optional<Ordinal> holder() = 0;
 };
 

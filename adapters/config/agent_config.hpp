@@ -15,7 +15,7 @@
 #include "core/model/policy.hpp"
 #include "core/rules/backoff.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 struct SideProgramSpec {
     std::string name = "control plane";  // in the log
@@ -57,7 +57,7 @@ struct AgentConfig {
     std::string release = "unknown";  // of this program: version and commit
     Ordinal self;
     std::string home;  // Settings::home
-    Places places;
+    Paths paths;
     Network network;
     std::filesystem::path etcd;  // the binary, absolute; its version is in settings
     Version etcd_version;
@@ -72,4 +72,4 @@ struct AgentConfig {
     std::optional<CertificatesSpec> certificates;  // none: another program manages them
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

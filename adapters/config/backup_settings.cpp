@@ -7,7 +7,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_reader.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 bool is_encrypted(const BackupSettings& settings) {
     return !settings.encrypt_to.empty() && settings.encrypt_to.front() != "none";
@@ -107,4 +107,4 @@ Result<Variables> store_variables(const BackupSettings& settings,
     return all;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

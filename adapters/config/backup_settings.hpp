@@ -13,7 +13,7 @@
 
 #include "adapters/base/result.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 using Variables = std::map<std::string, std::string>;  // of the environment, by name
 
@@ -56,4 +56,4 @@ bool is_part_of_key(std::string_view name);
 Result<Variables> store_variables(const BackupSettings& settings,
                                   const std::filesystem::path& directory);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

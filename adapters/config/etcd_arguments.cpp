@@ -5,7 +5,7 @@
 #include <charconv>
 #include <string_view>
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr std::array<std::string_view, 18> managed = {
@@ -107,7 +107,7 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
     const ReplicaAddress& own = settings.addresses.at(config.self.value);
     std::vector<std::string> arguments = {
         "--name=" + start.name,
-        "--data-dir=" + (config.places.volume / "etcd").string(),
+        "--data-dir=" + (config.paths.volume / "etcd").string(),
         "--listen-client-urls=" + config.network.listen_client_url,
         "--advertise-client-urls=" + own.client_url,
         "--listen-peer-urls=" + config.network.listen_peer_url,
@@ -119,7 +119,7 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
             std::to_string(config.snapshot_count < 1 ? 10'000 : config.snapshot_count),
     };
     if (config.tls) {
-        const std::string pki = config.places.pki.string();
+        const std::string pki = config.paths.pki.string();
         for (const std::string prefix : {"", "peer-"}) {
             arguments.push_back("--" + prefix + "cert-file=" + pki + "/peer.crt");
             arguments.push_back("--" + prefix + "key-file=" + pki + "/peer.key");
@@ -140,4 +140,4 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
     return arguments;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -11,7 +11,7 @@
 #include "adapters/config/agent_config.hpp"
 #include "core/model/command.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 std::vector<std::string> etcd_arguments(const AgentConfig& config, const Settings& settings,
                                         const StartEtcd& start);
@@ -27,4 +27,4 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra);
 // The core's settings, with names, peer and client URLs of all possible replicas.
 Settings settings_of(const AgentConfig& config);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -2,11 +2,11 @@
 
 #include "core/base/limits.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // The ports for clients, peers and metrics are those that users know from etcd.
-constexpr local::Ports in_pod{2379, 2380, 2381, 2382};
+constexpr machine::Ports in_pod{2379, 2380, 2381, 2382};
 
 std::string url(const std::string& scheme, const std::string& host, std::uint16_t port) {
     return scheme + host + ":" + std::to_string(port);
@@ -14,39 +14,39 @@ std::string url(const std::string& scheme, const std::string& host, std::uint16_
 
 }  // namespace
 
-Places places_on_one_machine(const local::Layout& layout, Ordinal self) {
-    Places places;
-    places.volume = layout.replica(self);
-    places.journal = layout.journal(self);
-    places.agent_log = layout.agent_log(self);
-    places.etcd_log = layout.etcd_log(self);
-    places.rebuild_log = layout.log(self) / "rebuild.log";
-    places.pki = layout.pki();
-    places.lock = layout.agent_lock(self);
-    places.etcd_pid = layout.etcd_pid(self);
-    places.socket = layout.socket(self);
-    return places;
+Paths paths_on_one_machine(const machine::Layout& layout, Ordinal self) {
+    Paths paths;
+    paths.volume = layout.replica(self);
+    paths.journal = layout.journal(self);
+    paths.agent_log = layout.agent_log(self);
+    paths.etcd_log = layout.etcd_log(self);
+    paths.rebuild_log = layout.log(self) / "rebuild.log";
+    paths.pki = layout.pki();
+    paths.lock = layout.agent_lock(self);
+    paths.etcd_pid = layout.etcd_pid(self);
+    paths.socket = layout.socket(self);
+    return paths;
 }
 
-Places places_in_pod(const std::filesystem::path& data, const local::Layout& run, Ordinal self) {
-    Places places;
-    places.volume = data;
-    places.journal = data / "journal";
-    places.etcd_log = data / "log" / "etcd.log";
-    places.rebuild_log = data / "log" / "rebuild.log";
-    places.pki = data / "pki" / "etcd";
+Paths paths_in_pod(const std::filesystem::path& data, const machine::Layout& run, Ordinal self) {
+    Paths paths;
+    paths.volume = data;
+    paths.journal = data / "journal";
+    paths.etcd_log = data / "log" / "etcd.log";
+    paths.rebuild_log = data / "log" / "rebuild.log";
+    paths.pki = data / "pki" / "etcd";
     // Only the agent runs here, so it holds the lock that `up` holds on one machine.
-    places.lock = run.up_lock();
-    places.etcd_pid = run.etcd_pid(self);
-    places.socket = run.socket(self);
-    return places;
+    paths.lock = run.up_lock();
+    paths.etcd_pid = run.etcd_pid(self);
+    paths.socket = run.socket(self);
+    return paths;
 }
 
 std::vector<ReplicaAddress> members_on_one_machine(std::uint16_t port_base, bool tls) {
     const std::string scheme = tls ? "https://" : "http://";
     std::vector<ReplicaAddress> members;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const local::Ports ports = local::ports_of(port_base, Ordinal{i});
+        const machine::Ports ports = machine::ports_of(port_base, Ordinal{i});
         members.push_back({"quorate-" + std::to_string(i), url(scheme, "127.0.0.1", ports.peer),
                            url(scheme, "127.0.0.1", ports.client)});
     }
@@ -60,7 +60,7 @@ Network network_on_one_machine(std::uint16_t port_base, bool tls, Ordinal self,
     const ReplicaAddress& own = network.members.at(self.value);
     network.own_client_url = network.listen_client_url = own.client_url;
     network.own_peer_url = network.listen_peer_url = own.peer_url;
-    network.pages = "127.0.0.1:" + std::to_string(local::ports_of(port_base, self).metrics);
+    network.pages = "127.0.0.1:" + std::to_string(machine::ports_of(port_base, self).metrics);
     network.agent = agents.at(self.value);
     network.agents = std::move(agents);
     return network;
@@ -90,4 +90,4 @@ Network network_in_pod(const PodNames& names) {
     return network;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -1,5 +1,5 @@
 // The paths of one agent, and the addresses of the agent and its etcd: under a directory of
-// `quorate up`, or in a pod (places_in_pod, network_in_pod).
+// `quorate up`, or in a pod (paths_in_pod, network_in_pod).
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@
 #include "adapters/places/machine/layout.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // The hosts in the certificates of a cluster on one machine.
 inline const std::vector<std::string> names_on_one_machine{"localhost", "127.0.0.1"};
 
-struct Places {
+struct Paths {
     std::filesystem::path volume;  // etcd's data, its identity, what was set aside
     std::filesystem::path journal;
     std::filesystem::path agent_log;  // empty: stderr, which the container runtime keeps
@@ -28,9 +28,9 @@ struct Places {
     std::filesystem::path etcd_pid;
     std::filesystem::path socket;
 };
-Places places_on_one_machine(const local::Layout& layout, Ordinal self);
+Paths paths_on_one_machine(const machine::Layout& layout, Ordinal self);
 // As in vCluster: /data/etcd and /data/pki/etcd on the volume claim; `run` ends with the container.
-Places places_in_pod(const std::filesystem::path& data, const local::Layout& run, Ordinal self);
+Paths paths_in_pod(const std::filesystem::path& data, const machine::Layout& run, Ordinal self);
 
 struct Network {
     std::vector<ReplicaAddress> members;  // by ordinal, as they are advertised
@@ -63,4 +63,4 @@ struct PodNames {
 std::string host_of(const PodNames& names, Ordinal ordinal);
 Network network_in_pod(const PodNames& names);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

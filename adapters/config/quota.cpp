@@ -9,7 +9,7 @@
 
 #include "adapters/config/etcd_arguments.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr std::uint64_t mib = std::uint64_t{1} << 20;
@@ -93,4 +93,4 @@ Result<Bytes> size_of_volume(const std::filesystem::path& directory) {
     return Bytes{static_cast<std::uint64_t>(found.f_blocks) * found.f_frsize};
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -10,7 +10,7 @@
 #include "adapters/base/result.hpp"
 #include "core/base/ids.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // The largest quota with which the alarm always comes before the volume is full.
 Bytes largest_quota(Bytes volume);
@@ -32,4 +32,4 @@ QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes
 
 Result<Bytes> size_of_volume(const std::filesystem::path& directory);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

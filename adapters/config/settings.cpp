@@ -14,7 +14,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/config/yaml_reader.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr Span span_max = hours(24 * 365);
@@ -289,4 +289,4 @@ std::string nearest(std::string_view word, const std::vector<std::string>& known
     return best.second;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -18,7 +18,7 @@
 #include "adapters/base/units.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 enum class PeersOver { unix_sockets, tcp };
 
@@ -65,4 +65,4 @@ using quorate::to_text;
 // The known word with the smallest edit distance.
 std::string nearest(std::string_view word, const std::vector<std::string>& known);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -8,7 +8,7 @@
 #include <sstream>
 #include <vector>
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr std::size_t yaml_values_max = 50'000;  // keys count, too
@@ -114,4 +114,4 @@ Result<YAML::Node> load_yaml(const std::string& text, std::string_view where,
     }
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

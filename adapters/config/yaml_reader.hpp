@@ -11,7 +11,7 @@
 
 #include "adapters/base/result.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 inline constexpr std::size_t yaml_bytes_max = 1 << 20;  // as much as a ConfigMap holds
 
@@ -23,4 +23,4 @@ Result<YAML::Node> load_yaml(const std::string& text, std::string_view where,
 // "FILE:LINE".
 std::string yaml_place(std::string_view where, const YAML::Mark& mark);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -120,7 +120,7 @@ void Metrics::state_is(const State& state) {
     const Facts& facts = state.facts;
     families_->etcd_running.Set(facts.etcd_running ? 1 : 0);
     families_->etcd_exits.Set(facts.exits);
-    families_->authority.Set(state.authority.phase == AuthorityPhase::holding ? 1 : 0);
+    families_->authority.Set(state.lease.phase == LeasePhase::holding ? 1 : 0);
     families_->parked.Set(parked(state) ? 1 : 0);
     families_->desired.Set(facts.desired ? facts.desired->replicas : 0);
     families_->event.Set(static_cast<double>(state.seq.value));

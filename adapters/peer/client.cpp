@@ -72,7 +72,7 @@ struct Client::Wire {
         return response;
     }
 
-    Result<Letter> answer(const PeerReport& own, const http::Response& response) const {
+    Result<SignedReport> answer(const PeerReport& own, const http::Response& response) const {
         auto letter =
             response.body.size() > letter_size_max ? std::nullopt : from_wire(response.body);
         if (!letter || letter->from != peer || letter->to != self ||

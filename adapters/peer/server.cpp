@@ -80,7 +80,7 @@ struct Server::Running {
                 "application/x-protobuf"};
     }
 
-    http::Page doubted(Doubt doubt, const Letter& letter,
+    http::Page doubted(Doubt doubt, const SignedReport& letter,
                        const std::vector<std::string>& names) const {
         const std::string what = "a report from replica " + std::to_string(letter.from.value) +
                                  " to replica " + std::to_string(letter.to.value) + ", sent by " +

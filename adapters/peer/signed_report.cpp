@@ -79,7 +79,7 @@ const char* meaning_of(Doubt doubt) {
     return "?";
 }
 
-Verdict Sessions::judge(const Letter& letter, std::optional<Ordinal> certified,
+Verdict Sessions::judge(const SignedReport& letter, std::optional<Ordinal> certified,
                         const PeerReport& own) {
     const auto doubted = [](Doubt doubt) { return Verdict{doubt, false, 0}; };
     if (!certified) return doubted(Doubt::stranger);

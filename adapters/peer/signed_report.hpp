@@ -19,7 +19,7 @@ std::string agent_name(Ordinal ordinal);
 // The replica whose agent has these names; nullopt: none, or several.
 std::optional<Ordinal> agent_named(const std::vector<std::string>& names);
 
-struct Letter {
+struct SignedReport {
     Ordinal from;
     Ordinal to;
     PeerReport report;
@@ -57,7 +57,8 @@ class Sessions {
     explicit Sessions(Ordinal self) : self_(self) {}
 
     // `certified`: the replica whose agent the connection's certificate names.
-    Verdict judge(const Letter& letter, std::optional<Ordinal> certified, const PeerReport& own);
+    Verdict judge(const SignedReport& letter, std::optional<Ordinal> certified,
+                  const PeerReport& own);
 
   private:
     struct Session {

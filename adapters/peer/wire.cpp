@@ -38,8 +38,8 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
 
 }  // namespace
 
-std::string to_wire(const Letter& letter) {
-    v1::Letter message;
+std::string to_wire(const SignedReport& letter) {
+    v1::SignedReport message;
     message.set_from(letter.from.value);
     message.set_to(letter.to.value);
     message.set_report(wire::encode(letter.report));
@@ -49,13 +49,13 @@ std::string to_wire(const Letter& letter) {
     return message.SerializeAsString();
 }
 
-std::optional<Letter> from_wire(std::string_view bytes) {
-    v1::Letter message;
+std::optional<SignedReport> from_wire(std::string_view bytes) {
+    v1::SignedReport message;
     if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
     auto report = wire::decode_report(message.report());
     if (!report || !is_possible(*report)) return std::nullopt;
-    return Letter{{message.from()},  {message.to()},    std::move(*report),
-                  message.session(), message.answers(), message.taken()};
+    return SignedReport{{message.from()},  {message.to()},    std::move(*report),
+                        message.session(), message.answers(), message.taken()};
 }
 
 Result<Pem> read(const Files& files, End end) {

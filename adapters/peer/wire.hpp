@@ -21,9 +21,9 @@ inline constexpr std::size_t letter_size_max = 64 << 10;
 // The path that letters are sent to.
 inline constexpr std::string_view letters_path = "/report";
 
-std::string to_wire(const Letter& letter);
+std::string to_wire(const SignedReport& letter);
 // nullopt: the bytes hold no report, or one with impossible values.
-std::optional<Letter> from_wire(std::string_view bytes);
+std::optional<SignedReport> from_wire(std::string_view bytes);
 
 // Refused when the other end would not accept them. The message here explains more than a TLS
 // alert.

@@ -113,11 +113,11 @@ void remove_others(const fs::path& dir, const std::string& name) {
 
 }  // namespace
 
-Result<local::FileLock> take_turn(const fs::path& dir) {
+Result<machine::FileLock> take_turn(const fs::path& dir) {
     std::error_code error;
     if (fs::create_directories(dir, error)) fs::permissions(dir, fs::perms::owner_all, error);
     if (error) return failed("create the directory", error.value(), dir);
-    return local::FileLock::wait(dir);
+    return machine::FileLock::wait(dir);
 }
 
 Result<void> replace_set(const fs::path& dir, const std::string& name,

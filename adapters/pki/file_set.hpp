@@ -24,7 +24,7 @@ namespace quorate::pki {
 
 // Creates the directory when it is missing, for its owner alone. Only the process that holds this
 // lock may change files in it.
-Result<local::FileLock> take_turn(const std::filesystem::path& dir);
+Result<machine::FileLock> take_turn(const std::filesystem::path& dir);
 
 struct Part {
     std::string name;  // "crt" and "key" get the names DIR/NAME.crt and DIR/NAME.key

@@ -5,7 +5,7 @@
 
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // Two weeks are enough to notice a loss. No more than the quota of two etcds is kept. The two
@@ -74,4 +74,4 @@ void FormerDataKeeper::take(Look seen) {
     again_.set(look_period, [this] { look(); });
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -12,7 +12,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/disk/volume.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 struct Deleted {
     Kept what;
@@ -55,4 +55,4 @@ class FormerDataKeeper {
     std::string complained_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -16,7 +16,7 @@
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/users.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 namespace fs = std::filesystem;
 
@@ -209,4 +209,4 @@ Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& membe
     return whole.finish_database();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -16,7 +16,7 @@
 #include "core/base/instant.hpp"
 #include "core/rules/authentication.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 class PrivateEtcd {
   public:
@@ -72,4 +72,4 @@ Result<void> restore_compacted(const std::filesystem::path& tool, const Restored
 Result<void> restore_by_moving(const std::filesystem::path& tool, const RestoredMember& member,
                                const std::filesystem::path& db, Span deadline);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -13,7 +13,7 @@
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/backup_choice.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 class Rebuilding {
   public:
     Rebuilding(const AgentConfig& config, const RebuildEtcd& command, Span deadline)
-        : config_(config), command_(command), deadline_(deadline), volume_{config.places.volume} {}
+        : config_(config), command_(command), deadline_(deadline), volume_{config.paths.volume} {}
 
     Result<void> run() {
         if (fs::exists(data() / mark())) return stamp();
@@ -58,9 +58,9 @@ class Rebuilding {
         auto forced =
             PrivateEtcd::start({config_.etcd,
                                 work() / "copy",
-                                config_.places.rebuild_log,
+                                config_.paths.rebuild_log,
                                 command_.name,
-                                config_.tls ? std::optional(config_.places.pki) : std::nullopt,
+                                config_.tls ? std::optional(config_.paths.pki) : std::nullopt,
                                 {"--force-new-cluster"}},
                                deadline_);
         if (!forced) return tl::unexpected(forced.error());
@@ -101,16 +101,15 @@ class Rebuilding {
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         // A watch that continues from a former revision fails visibly (S8).
-        return restore_compacted(
-            *tool,
-            {work() / "without-keys.db", restored(), config_.places.rebuild_log, command_.name,
-             command_.peer_url, command_.token},
-            {work() / "snapshot.db",
-             Revision{},
-             static_cast<std::int64_t>(command_.bump.value),
-             {},
-             *record},
-            deadline_);
+        return restore_compacted(*tool,
+                                 {work() / "without-keys.db", restored(), config_.paths.rebuild_log,
+                                  command_.name, command_.peer_url, command_.token},
+                                 {work() / "snapshot.db",
+                                  Revision{},
+                                  static_cast<std::int64_t>(command_.bump.value),
+                                  {},
+                                  *record},
+                                 deadline_);
     }
 
     Result<void> swap() {
@@ -147,4 +146,4 @@ Result<void> rebuild_etcd(const AgentConfig& config, const RebuildEtcd& command,
     return Rebuilding(config, command, deadline).run();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -11,9 +11,9 @@
 #include "adapters/config/agent_config.hpp"
 #include "core/model/command.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // Blocks for seconds; runs on a worker thread. `deadline` bounds each wait for the private etcd.
 Result<void> rebuild_etcd(const AgentConfig& config, const RebuildEtcd& command, Span deadline);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

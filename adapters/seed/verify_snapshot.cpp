@@ -11,7 +11,7 @@
 #include "adapters/revisions/tail.hpp"
 #include "adapters/seed/private_etcd.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -99,4 +99,4 @@ Result<revisions::Content> verify_snapshot(store::ObjectStore& store,
     return content;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

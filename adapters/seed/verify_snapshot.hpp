@@ -8,7 +8,7 @@
 #include "adapters/revisions/snapshot.hpp"
 #include "core/base/ids.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 struct Verification {
     std::filesystem::path etcd;
@@ -23,4 +23,4 @@ Result<revisions::Content> verify_snapshot(store::ObjectStore& store,
                                            const revisions::Manifest& snapshot,
                                            const Verification& how);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -6,7 +6,7 @@
 #include "adapters/metrics/backup.hpp"
 #include "adapters/status/findings.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 nlohmann::json object_in_report(const std::string& text) {
@@ -92,4 +92,4 @@ std::string backup_metrics(const BackupReport& report) {
     return values.text();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -9,7 +9,7 @@
 #include "core/findings.hpp"
 #include "core/rules/backup_health.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // What the backup program has written to its report file. Times are wall times; zero is "never".
 struct BackupProgress {
@@ -51,4 +51,4 @@ nlohmann::json backup_json(const BackupReport& report);
 // The metrics of a backup that this agent runs, in Prometheus' format; otherwise empty.
 std::string backup_metrics(const BackupReport& report);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

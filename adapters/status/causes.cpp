@@ -8,7 +8,7 @@
 #include "adapters/pki/pki.hpp"
 #include "core/explain.hpp"
 
-namespace quorate::host::causes {
+namespace quorate::agent::causes {
 namespace {
 
 using Words = std::vector<std::string>;
@@ -42,7 +42,7 @@ Problem of_storage(const AgentConfig& config, std::string what, std::string reas
             .doing = "if the member stops serving for " +
                      quorate::to_text(config.policy.unresponsive_after) +
                      ", the other members remove it, provided they have quorum",
-            .step = "check the storage of " + config.places.volume.string() +
+            .step = "check the storage of " + config.paths.volume.string() +
                     " and the kernel log; the replica recovers when its storage does",
             .unready = std::move(reason)};
 }
@@ -53,14 +53,14 @@ std::string step_after(const AgentConfig& config, ExitClass exit) {
     if (exit == ExitClass::killed) return "find and stop the process that is killing etcd";
     if (exit == ExitClass::address_in_use) return "stop the program that uses this port";
     if (exit == ExitClass::disk_full)
-        return "free up space on the volume that holds " + config.places.volume.string() +
+        return "free up space on the volume that holds " + config.paths.volume.string() +
                ", or expand the volume";
     const std::string setting = in_a_pod(config)
                                     ? "controlPlane.backingStore.etcd.embedded.extraArgs"
                                     : "the etcd_arguments setting";
     if (exit == ExitClass::bad_arguments) return "correct " + setting;
     const bool may_be_arguments = exit == ExitClass::unknown && !config.extra_arguments.empty();
-    return "if it happens again, read " + config.places.etcd_log.string() +
+    return "if it happens again, read " + config.paths.etcd_log.string() +
            (may_be_arguments ? " and check " + setting : "");
 }
 
@@ -128,7 +128,7 @@ Problem agents_are_refused(const AgentConfig& config) {
     const std::string script = config.tls ? etcdctl + "user add " + user + " --no-password; " +
                                                 etcdctl + "user grant-role " + user + " root"
                                           : etcdctl + "auth disable";
-    const local::Layout layout(config.places.pki.parent_path());
+    const machine::Layout layout(config.paths.pki.parent_path());
     return {
         .what = "etcd authentication rejects the agents",
         .doing = "members keep serving, but none can be added or replaced",
@@ -186,4 +186,4 @@ Problem etcd_exited(const AgentConfig& config, const ChildExit& exit) {
             .step = step_after(config, exit.exit_class)};
 }
 
-}  // namespace quorate::host::causes
+}  // namespace quorate::agent::causes

@@ -10,7 +10,7 @@
 #include "adapters/status/problem.hpp"
 #include "core/model/child.hpp"
 
-namespace quorate::host::causes {
+namespace quorate::agent::causes {
 
 Problem agent_is_stuck(const AgentConfig& config);
 Problem disk_hangs(const AgentConfig& config);
@@ -25,4 +25,4 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
                       PodManagement policy);
 Problem etcd_exited(const AgentConfig& config, const ChildExit& exit);
 
-}  // namespace quorate::host::causes
+}  // namespace quorate::agent::causes

@@ -8,7 +8,7 @@
 #include "core/parked.hpp"
 #include "core/rules/readiness.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Status = Condition::Status;
@@ -148,4 +148,4 @@ std::string step_in(const Decision& decision) {
     return line;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

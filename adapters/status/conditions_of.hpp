@@ -16,7 +16,7 @@
 #include "core/model/decision.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // Input that is not part of the core's state.
 struct ConditionExtras {
@@ -32,4 +32,4 @@ std::vector<Condition> conditions_of(const State& state, const ConditionExtras& 
 // no rule did.
 std::string step_in(const Decision& decision);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-namespace quorate::host {
+namespace quorate::agent {
 
 struct ControlPlaneReport {
     bool running = false;  // false while it is being stopped
@@ -16,4 +16,4 @@ struct ControlPlaneReport {
     bool operator==(const ControlPlaneReport&) const = default;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

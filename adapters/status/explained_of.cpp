@@ -6,7 +6,7 @@
 #include "core/explain.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 bool is_main(const Observation& seen, const Decision& decision) {
@@ -38,4 +38,4 @@ api::Explained explained_of(const Event& event, const Decision& decision) {
     return text;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -5,8 +5,8 @@
 #include "core/model/decision.hpp"
 #include "core/model/observation.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 api::Explained explained_of(const Event& event, const Decision& decision);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -10,7 +10,7 @@
 #include "adapters/status/unresolved.hpp"
 #include "core/base/names.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Json = nlohmann::json;
@@ -170,4 +170,4 @@ std::vector<Notice> Announcer::news(const std::vector<Finding>& findings, const 
     return notices;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -11,7 +11,7 @@
 #include "adapters/status/problem.hpp"
 #include "core/findings.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // `latest`: the newest answers, by ordinal. Without DNS nothing can be said about the quorum.
 Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberStatus>& latest);
@@ -60,4 +60,4 @@ class Announcer {
     std::map<std::string, Lasting> lasting_;
 };
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -6,7 +6,7 @@
 #include "core/explain.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Kind = Notice::Kind;
@@ -86,4 +86,4 @@ std::vector<Notice> notices_of(const Decision& decision, Ordinal self) {
     return notices;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -6,9 +6,9 @@
 #include "adapters/base/notices.hpp"
 #include "core/model/decision.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // In the order in which they are taken, without looks, waits and writes of the record.
 std::vector<Notice> notices_of(const Decision& decision, Ordinal self);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

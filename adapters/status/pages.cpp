@@ -2,7 +2,7 @@
 
 #include "core/rules/readiness.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 http::Page readiness(const State& state, const MemberStatus& own, Beside beside) {
@@ -24,4 +24,4 @@ http::Page probe_page(std::string_view path, const State& state, const MemberSta
     return {404, "available paths: /livez /readyz /startupz /metrics /status\n"};
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -14,7 +14,7 @@
 #include "adapters/http/server.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // The control plane, if one is configured.
 enum class Beside { nothing, running, down };
@@ -23,4 +23,4 @@ enum class Beside { nothing, running, down };
 http::Page probe_page(std::string_view path, const State& state, const MemberStatus& own,
                       Beside beside);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

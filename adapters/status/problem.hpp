@@ -7,7 +7,7 @@
 
 #include "core/base/instant.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 struct Problem {
     std::string what;
@@ -29,4 +29,4 @@ inline const Problem* first_unready(const std::vector<Problem>& problems) {
     return found == problems.end() ? nullptr : &*found;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

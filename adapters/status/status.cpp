@@ -14,7 +14,7 @@
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/readiness.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Json = nlohmann::json;
@@ -304,4 +304,4 @@ std::string plan_json(const RecoveryPlan& plan, const std::string& blocked) {
     return json.dump();
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -17,7 +17,7 @@
 #include "core/model/state.hpp"
 #include "core/rules/recovery_plan.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // Input that is not part of the core's state.
 struct StatusExtras {
@@ -43,4 +43,4 @@ std::string status_json(const State& state, const StatusExtras& extras);
 // `blocked`: the reason why this agent cannot rebuild a cluster; empty: it can.
 std::string plan_json(const RecoveryPlan& plan, const std::string& blocked);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

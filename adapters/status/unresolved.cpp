@@ -1,6 +1,6 @@
 #include "adapters/status/unresolved.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 std::string unresolved_step(const Facts& facts,
                             const std::map<std::uint32_t, MemberStatus>& latest) {
@@ -14,4 +14,4 @@ std::string unresolved_step(const Facts& facts,
            " cannot resolve " + names;
 }
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -8,10 +8,10 @@
 
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 
 // The next step when quorum is missing and hosts could not be looked up; empty: all hosts resolve.
 std::string unresolved_step(const Facts& facts,
                             const std::map<std::uint32_t, MemberStatus>& latest);
 
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -319,8 +319,8 @@ struct FoldResult {
         state.facts.etcd_pid = spawned.pid;
         state.facts.last_exit.reset();
     }
-    void operator()(const AuthorityGranted& granted) const {
-        state.authority.fence = granted.fence;
+    void operator()(const LeaseGranted& granted) const {
+        state.lease.fence = granted.fence;
         state.facts.list_current = false;  // the last holder may have changed it
     }
     void operator()(const MemberList& list) const {
@@ -489,8 +489,8 @@ struct Fold {
         state.facts.list_current = false;
     }
     void operator()(const EtcdExited& seen) const { fold_exit(state, seen); }
-    void operator()(const AuthorityLost& seen) const {
-        if (seen.fence == state.authority.fence) state.authority.fence = Fence{};
+    void operator()(const LeaseLost& seen) const {
+        if (seen.fence == state.lease.fence) state.lease.fence = Fence{};
     }
     void operator()(const TimerFired&) const { state.wake_at.reset(); }
     void operator()(const StopRequested& seen) const {
@@ -501,7 +501,7 @@ struct Fold {
     void operator()(const CommandEnded& seen) const { fold_outcome(state, seen); }
     void operator()(const PeerReported& seen) const { fold_report(state, seen); }
     void operator()(const UnknownObservation& seen) const {
-        state.facts.unknown_event = "event type " + std::to_string(seen.tag);
+        state.facts.halted_because = "event type " + std::to_string(seen.tag);
     }
 };
 

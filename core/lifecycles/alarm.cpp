@@ -21,7 +21,7 @@ bool new_learners_differ(const State& state) {
     return state.facts.learners_differed.count >= learners_differed_most;
 }
 bool membership_is_not_ours(const State& state) {
-    return state.authority.phase != AuthorityPhase::holding || !list_is_evidence(state) ||
+    return state.lease.phase != LeasePhase::holding || !list_is_evidence(state) ||
            state.change.phase != ChangePhase::idle;
 }
 bool accused_member_is_left(const State& state) {
@@ -56,7 +56,7 @@ void begin(const State& state, Turn<AlarmState>& turn) {
 void disarm(const State& state, Turn<AlarmState>& turn) {
     turn.next.retry_at = state.now + state.facts.settings.policy.command_deadline;
     turn.commands.emplace_back(DisarmCorrupt{best_via(state.facts).value_or(Ordinal{}),
-                                             state.authority.fence, accused(state.facts)});
+                                             state.lease.fence, accused(state.facts)});
 }
 
 using namespace lifecycle;
@@ -92,7 +92,7 @@ constexpr Rule<AlarmState> rules[] = {
 }  // namespace
 
 std::optional<Turn<AlarmState>> turn_alarm(const State& state) {
-    return lifecycle::look<rules>(state, state.alarm);
+    return lifecycle::first_matching_rule<rules>(state, state.alarm);
 }
 
 std::span<const RuleText> alarm_rules() { return lifecycle::texts<rules>; }

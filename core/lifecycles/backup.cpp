@@ -36,7 +36,7 @@ constexpr Rule<BackupState> rules[] = {
 }  // namespace
 
 std::optional<Turn<BackupState>> turn_backup(const State& state) {
-    return lifecycle::look<rules>(state, state.backup);
+    return lifecycle::first_matching_rule<rules>(state, state.backup);
 }
 
 std::span<const RuleText> backup_rules() { return lifecycle::texts<rules>; }

@@ -225,7 +225,7 @@ BackupStep step_backup_run(BackupRun run, const BackupEvent& event) {
     fold_backup_event(run, event);
     BackupStep step{run, {}};
     while (!step.next.task) {
-        const auto turn = lifecycle::look<rules>(step.next, step.next);
+        const auto turn = lifecycle::first_matching_rule<rules>(step.next, step.next);
         if (!turn) break;
         step.next = turn->next;
         step.rules.push_back(turn->rule);

@@ -12,8 +12,8 @@
 namespace quorate {
 namespace {
 
-bool has_authority(const State& state) { return state.authority.phase == AuthorityPhase::holding; }
-bool authority_is_gone(const State& state) { return !has_authority(state); }
+bool has_lease(const State& state) { return state.lease.phase == LeasePhase::holding; }
+bool lease_is_gone(const State& state) { return !has_lease(state); }
 
 // The next change of membership.
 bool next_change_is(const State& state, ClusterPhase phase) {
@@ -204,26 +204,26 @@ using enum RuleId;
 constexpr Rule<ClusterState> rules[] = {
     // id  while        when                             do               then         because
     {C12,  following,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
-    {C01,  following,   has_authority,                   enter,           steady,      "this agent now holds the membership lease"},
+    {C01,  following,   has_lease,                       enter,           steady,      "this agent now holds the membership lease"},
 
     {C13,  steady,      quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
-    {C08,  steady,      authority_is_gone,               enter,           following,   "this agent no longer holds the membership lease"},
+    {C08,  steady,      lease_is_gone,                   enter,           following,   "this agent no longer holds the membership lease"},
     {C02,  steady,      replica_is_missing,              enter,           growing,     "adds one replica"},
     {C03,  steady,      replica_is_surplus,              enter,           shrinking,   "removes one replica"},
     {C04,  steady,      member_is_lost,                  enter,           repairing,   "removes one member that is lost, or that is listed only in the record"},
 
     {C14,  growing,     quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
-    {C09,  growing,     authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
+    {C09,  growing,     lease_is_gone,                   enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, growing,     change_or_list_is_awaited},
     {C05,  growing,     no_such_change_is_next,          enter,           steady,      "there is no replica to add right now"},
 
     {C15,  shrinking,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
-    {C10,  shrinking,   authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
+    {C10,  shrinking,   lease_is_gone,                   enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, shrinking,   change_or_list_is_awaited},
     {C06,  shrinking,   no_such_change_is_next,          enter,           steady,      "there is no replica to remove right now"},
 
     {C16,  repairing,   quorum_is_lost,                  enter,           quorum_lost, "no serving member was reachable within the time limit; quorum may be lost"},
-    {C11,  repairing,   authority_is_gone,               enter,           following,   "the membership lease was lost; its next holder continues the change"},
+    {C11,  repairing,   lease_is_gone,                   enter,           following,   "the membership lease was lost; its next holder continues the change"},
     {wait, repairing,   change_or_list_is_awaited},
     {C07,  repairing,   no_such_change_is_next,          enter,           steady,      "there is no lost member to remove right now"},
 
@@ -252,7 +252,7 @@ constexpr Rule<ClusterState> rules[] = {
 
 // The planner's reason, whichever rule answers.
 std::string reason_of_plan(const State& state) {
-    const auto view = has_authority(state) ? plan_view(state) : std::nullopt;
+    const auto view = has_lease(state) ? plan_view(state) : std::nullopt;
     return view ? because(plan_membership(*view).rule) : "";
 }
 
@@ -260,7 +260,7 @@ std::string reason_of_plan(const State& state) {
 
 std::optional<Turn<ClusterState>> turn_cluster(const State& state) {
     if (!state.facts.record || !state.facts.desired) return std::nullopt;
-    auto turn = lifecycle::look<rules>(state, state.cluster);
+    auto turn = lifecycle::first_matching_rule<rules>(state, state.cluster);
     if (turn) turn->detail = reason_of_plan(state);
     return turn;
 }

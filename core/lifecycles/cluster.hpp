@@ -1,4 +1,4 @@
-// The work of this agent for the whole cluster. Without authority it follows. With authority it
+// The work of this agent for the whole cluster. Without the lease it follows. With the lease it
 // changes the membership, one replica at a time. When quorum is lost, it helps to rebuild the
 // cluster from the best survivor.
 #pragma once

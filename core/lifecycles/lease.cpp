@@ -21,7 +21,7 @@ bool one_that_stays_serves(const Facts& facts) {
 bool is_eligible(const State& state) {
     const Facts& facts = state.facts;
     const bool leaves = departing(facts) ? one_that_stays_serves(facts) : facts.stop_requested;
-    return facts.unknown_event.empty() && !leaves && serves(facts, facts.settings.self) &&
+    return facts.halted_because.empty() && !leaves && serves(facts, facts.settings.self) &&
            state.replica.phase == ReplicaPhase::serving;
 }
 
@@ -34,55 +34,55 @@ Span head_start_of_others(const Facts& facts) {
 }
 
 bool there_is_work(const State& state) {
-    const AuthorityState& authority = state.authority;
-    return authority.work_since && is_eligible(state) && state.now >= authority.retry_at &&
-           state.now >= *authority.work_since + head_start_of_others(state.facts);
+    const LeaseState& lease = state.lease;
+    return lease.work_since && is_eligible(state) && state.now >= lease.retry_at &&
+           state.now >= *lease.work_since + head_start_of_others(state.facts);
 }
-bool request_is_under_way(const State& state) { return in_flight<AcquireAuthority>(state); }
-bool lease_is_granted(const State& state) { return state.authority.fence.value != 0; }
+bool request_is_under_way(const State& state) { return in_flight<AcquireLease>(state); }
+bool lease_is_granted(const State& state) { return state.lease.fence.value != 0; }
 bool lease_is_gone(const State& state) { return !lease_is_granted(state); }
-// A change that has begun is finished before authority is given back, unless this agent may make no
+// A change that has begun is finished before the lease is given back, unless this agent may make no
 // more decisions.
 bool work_is_under_way(const State& state) {
     const ClusterPhase phase = state.cluster.phase;
     const bool changes = phase == ClusterPhase::growing || phase == ClusterPhase::shrinking ||
                          phase == ClusterPhase::repairing ||
                          state.change.phase != ChangePhase::idle || space_is_work(state);
-    return (changes && state.facts.unknown_event.empty()) || in_flight<WriteRecord>(state) ||
+    return (changes && state.facts.halted_because.empty()) || in_flight<WriteRecord>(state) ||
            in_flight<ListMembers>(state);
 }
-bool authority_is_unneeded(const State& state) {
-    return !is_eligible(state) || !state.authority.work_since;
+bool lease_is_unneeded(const State& state) {
+    return !is_eligible(state) || !state.lease.work_since;
 }
-bool release_has_ended(const State& state) { return !in_flight<ReleaseAuthority>(state); }
+bool release_has_ended(const State& state) { return !in_flight<ReleaseLease>(state); }
 
-void acquire(const State& state, Turn<AuthorityState>& turn) {
+void acquire(const State& state, Turn<LeaseState>& turn) {
     turn.next.retry_at = Instant{};
     turn.next.fence = Fence{};
-    turn.commands.emplace_back(AcquireAuthority{state.facts.settings.policy.authority_ttl});
+    turn.commands.emplace_back(AcquireLease{state.facts.settings.policy.authority_ttl});
 }
-void hold(const State&, Turn<AuthorityState>& turn) { turn.next.retry_at = Instant{}; }
+void hold(const State&, Turn<LeaseState>& turn) { turn.next.retry_at = Instant{}; }
 // The agent that holds the lease now does the work or loses the lease.
-void leave_it_to_others(const State& state, Turn<AuthorityState>& turn) {
+void leave_it_to_others(const State& state, Turn<LeaseState>& turn) {
     turn.next.retry_at = state.now + state.facts.settings.policy.authority_ttl;
 }
-void release(const State& state, Turn<AuthorityState>& turn) {
+void release(const State& state, Turn<LeaseState>& turn) {
     turn.next.retry_at = Instant{};
-    turn.commands.emplace_back(ReleaseAuthority{state.authority.fence});
+    turn.commands.emplace_back(ReleaseLease{state.lease.fence});
 }
 // Work that waits for another agent stays visible. If this agent asked for the lease again at once,
 // it would do so without end, as fast as the store answers (S21).
-void pause(const State& state, Turn<AuthorityState>& turn) {
+void pause(const State& state, Turn<LeaseState>& turn) {
     turn.next.fence = Fence{};
     turn.next.retry_at = state.now + state.facts.settings.policy.stability_window;
 }
 
 using namespace lifecycle;
-using enum AuthorityPhase;
+using enum LeasePhase;
 using enum RuleId;
 
 // clang-format off
-constexpr Rule<AuthorityState> rules[] = {
+constexpr Rule<LeaseState> rules[] = {
     // id  while      when                   do                  then       because
     {A01,  without,   there_is_work,         acquire,            acquiring, "cluster-wide work is pending; requests the membership lease"},
     {wait, acquiring, request_is_under_way},
@@ -90,17 +90,17 @@ constexpr Rule<AuthorityState> rules[] = {
     {A03,  acquiring, lease_is_gone,         leave_it_to_others, without,   "the lease was not granted; tries again later"},
     {A05,  holding,   lease_is_gone,         leave_it_to_others, without,   "the membership lease was lost"},
     {wait, holding,   work_is_under_way},
-    {A04,  holding,   authority_is_unneeded, release,            releasing, "there is no more cluster-wide work for this agent; releases the membership lease"},
+    {A04,  holding,   lease_is_unneeded,     release,            releasing, "there is no more cluster-wide work for this agent; releases the membership lease"},
     {A06,  releasing, release_has_ended,     pause,              without,   "finished releasing the membership lease"}
 };
 // clang-format on
 
 }  // namespace
 
-std::optional<Turn<AuthorityState>> turn_authority(const State& state) {
-    return lifecycle::look<rules>(state, state.authority);
+std::optional<Turn<LeaseState>> turn_lease(const State& state) {
+    return lifecycle::first_matching_rule<rules>(state, state.lease);
 }
 
-std::span<const RuleText> authority_rules() { return lifecycle::texts<rules>; }
+std::span<const RuleText> lease_rules() { return lifecycle::texts<rules>; }
 
 }  // namespace quorate

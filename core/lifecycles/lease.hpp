@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-std::optional<Turn<AuthorityState>> turn_authority(const State& state);
+std::optional<Turn<LeaseState>> turn_lease(const State& state);
 
-std::span<const RuleText> authority_rules();
+std::span<const RuleText> lease_rules();
 
 }  // namespace quorate

@@ -152,7 +152,7 @@ std::optional<Turn<MemberState>> turn_member(const State& state, MemberId id) {
     if (listed == nullptr) return std::nullopt;
     const MemberState& member = *state.members.find(id);
     const View view{state, member, *listed, state.facts.probes.find(member.ordinal)};
-    return lifecycle::look<rules>(view, member);
+    return lifecycle::first_matching_rule<rules>(view, member);
 }
 
 std::span<const RuleText> member_rules() { return lifecycle::texts<rules>; }

@@ -82,7 +82,7 @@ std::optional<Plan> next_plan(const State& state) {
     const ClusterPhase phase = state.cluster.phase;
     const bool changes = phase == ClusterPhase::growing || phase == ClusterPhase::shrinking ||
                          phase == ClusterPhase::repairing;
-    if (state.authority.phase != AuthorityPhase::holding || !changes) return std::nullopt;
+    if (state.lease.phase != LeasePhase::holding || !changes) return std::nullopt;
     const auto view = plan_view(state);
     return view ? std::optional(plan_membership(*view)) : std::nullopt;
 }
@@ -270,10 +270,10 @@ Ordinal via(const State& state) {
     return best_via(state.facts).value_or(state.facts.settings.self);
 }
 void move_leader(const State& state, Turn<ChangeState>& turn) {
-    ask(state, turn, MoveLeader{state.change.ordinal, *heir(state), state.authority.fence});
+    ask(state, turn, MoveLeader{state.change.ordinal, *heir(state), state.lease.fence});
 }
 void remove(const State& state, Turn<ChangeState>& turn) {
-    ask(state, turn, RemoveMember{via(state), state.change.member_id, state.authority.fence});
+    ask(state, turn, RemoveMember{via(state), state.change.member_id, state.lease.fence});
 }
 void expel(const State& state, Turn<ChangeState>& turn) {
     if (record_names_a_later_member(state)) return;
@@ -283,7 +283,7 @@ void add_learner(const State& state, Turn<ChangeState>& turn) {
     const Ordinal ordinal = state.change.ordinal;
     ask(state, turn,
         AddLearner{via(state), ordinal, state.facts.settings.addresses[ordinal.value].peer_url,
-                   state.authority.fence});
+                   state.lease.fence});
 }
 void admit(const State& state, Turn<ChangeState>& turn) {
     if (const ListedMember* member = target(state)) turn.next.member_id = member->id;
@@ -327,10 +327,10 @@ void compare(const State& state, Turn<ChangeState>& turn) {
 // Revision 0 stands for an entry that changes nothing.
 void add_entry(const State& state, Turn<ChangeState>& turn) {
     turn.next.entry_at = state.now;
-    turn.commands.emplace_back(Compact{via(state), Revision{}, state.authority.fence});
+    turn.commands.emplace_back(Compact{via(state), Revision{}, state.lease.fence});
 }
 void promote(const State& state, Turn<ChangeState>& turn) {
-    ask(state, turn, PromoteMember{via(state), state.change.member_id, state.authority.fence});
+    ask(state, turn, PromoteMember{via(state), state.change.member_id, state.lease.fence});
 }
 
 using namespace lifecycle;
@@ -399,7 +399,7 @@ constexpr Rule<ChangeState> rules[] = {
 
 std::optional<Turn<ChangeState>> turn_membership_change(const State& state) {
     if (!state.facts.record || answer_is_awaited(state)) return std::nullopt;
-    auto turn = lifecycle::look<rules>(state, state.change);
+    auto turn = lifecycle::first_matching_rule<rules>(state, state.change);
     if (!turn) return turn;
     const Ordinal about =
         state.change.phase == ChangePhase::idle ? turn->next.ordinal : state.change.ordinal;

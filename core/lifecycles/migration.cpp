@@ -158,7 +158,7 @@ MigrationStep step_migration(Migration migration, const TaskEnded& ended) {
     fold(migration, ended);
     MigrationStep step{migration, {}};
     while (!step.next.task) {
-        const auto turn = lifecycle::look<rules>(step.next, step.next);
+        const auto turn = lifecycle::first_matching_rule<rules>(step.next, step.next);
         if (!turn) break;
         step.next = turn->next;
         step.rules.push_back(turn->rule);

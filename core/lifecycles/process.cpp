@@ -113,7 +113,7 @@ constexpr Rule<ProcessState> rules[] = {
 }  // namespace
 
 std::optional<Turn<ProcessState>> turn_process(const State& state) {
-    return lifecycle::look<rules>(state, state.process);
+    return lifecycle::first_matching_rule<rules>(state, state.process);
 }
 
 std::span<const RuleText> process_rules() { return lifecycle::texts<rules>; }

@@ -422,7 +422,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
 std::optional<Turn<ReplicaState>> turn_replica(const State& state) {
     const bool judges = state.replica.phase == examining || state.replica.phase == parked;
     const View view{state, judges ? judge_volume(state) : VolumeFinding{}};
-    return lifecycle::look<rules>(view, state.replica);
+    return lifecycle::first_matching_rule<rules>(view, state.replica);
 }
 
 std::span<const RuleText> replica_rules() { return lifecycle::texts<rules>; }

@@ -37,9 +37,7 @@ std::optional<Ordinal> next_to_defragment(const State& state) {
 
 bool space_runs_out(const State& state) { return space_is_short(state.facts); }
 bool alarm_is_gone(const State& state) { return !space_is_short(state.facts); }
-bool authority_is_gone(const State& state) {
-    return state.authority.phase != AuthorityPhase::holding;
-}
+bool lease_is_gone(const State& state) { return state.lease.phase != LeasePhase::holding; }
 
 // A member does not answer while it is defragmented. So no member is defragmented while another is
 // away or a learner is being added.
@@ -58,7 +56,7 @@ bool cluster_is_unsettled(const State& state) {
            state.now < state.space.retry_at;
 }
 bool may_compact(const State& state) {
-    return !authority_is_gone(state) && !cluster_is_unsettled(state);
+    return !lease_is_gone(state) && !cluster_is_unsettled(state);
 }
 bool compaction_is_under_way(const State& state) { return in_flight<Compact>(state); }
 bool is_compacted(const State& state) { return state.facts.compacted >= state.space.compacting_at; }
@@ -96,7 +94,7 @@ bool keys_were_deleted(const State& state) {
             state.now >= state.space.since + state.facts.settings.policy.hash_check_period);
 }
 
-// Starts over: work for an earlier alarm, or under another agent's authority, no longer counts.
+// Starts over: work for an earlier alarm, or under another agent's lease, no longer counts.
 void begin(const State& state, Turn<SpaceState>& turn) {
     SpaceState anew;
     anew.phase = turn.next.phase;
@@ -114,7 +112,7 @@ void compact(const State& state, Turn<SpaceState>& turn) {
     const std::int64_t kept = state.space.compactions == 0 ? revisions_kept : 0;
     const Revision at{std::max<std::int64_t>(1, newest_revision(state.facts).value - kept)};
     turn.next.compacting_at = at;
-    ask(state, turn, Compact{via(state), at, state.authority.fence});
+    ask(state, turn, Compact{via(state), at, state.lease.fence});
 }
 void count_compaction(const State& state, Turn<SpaceState>& turn) {
     go_on(state, turn);
@@ -123,10 +121,10 @@ void count_compaction(const State& state, Turn<SpaceState>& turn) {
 }
 void defragment(const State& state, Turn<SpaceState>& turn) {
     turn.subject = next_to_defragment(state);
-    ask(state, turn, Defragment{*turn.subject, state.authority.fence});
+    ask(state, turn, Defragment{*turn.subject, state.lease.fence});
 }
 void disarm(const State& state, Turn<SpaceState>& turn) {
-    ask(state, turn, DisarmNospace{via(state), state.authority.fence});
+    ask(state, turn, DisarmNospace{via(state), state.lease.fence});
 }
 std::string in_mib(Bytes bytes) { return std::to_string(bytes.value >> 20) + " MiB"; }
 void park(const State& state, Turn<SpaceState>& turn) {
@@ -153,12 +151,12 @@ constexpr Rule<SpaceState> rules[] = {
     {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
     {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts the history; the first pass keeps the newest revisions"},
     {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
-    {B16,  compacting,    authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
+    {B16,  compacting,    lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, compacting,    compaction_is_under_way},
     {B04,  compacting,    is_compacted,                 count_compaction, defragmenting, "compaction finished; defragments the members one by one, the leader last"},
     {B03,  compacting,    may_compact,                  compact,          compacting,    "the compaction failed or its response was lost; compacts again"},
     {B13,  defragmenting, alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
-    {B17,  defragmenting, authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
+    {B17,  defragmenting, lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, defragmenting, member_is_being_defragmented},
     {wait, defragmenting, cluster_is_unsettled},
     {B05,  defragmenting, member_is_left_to_defragment, defragment,       defragmenting, "defragments one member; requests to that member block until it finishes"},
@@ -167,7 +165,7 @@ constexpr Rule<SpaceState> rules[] = {
     {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts up to the current revision"},
     {B08,  defragmenting, nothing_helps,                park,             parked,        "live data fills the quota; keys must be deleted manually"},
     {B14,  disarming,     alarm_is_gone,                begin,            enough,        "the alarm is disarmed"},
-    {B18,  disarming,     authority_is_gone,            begin,            wanting,       "the membership lease was lost; its next holder starts over"},
+    {B18,  disarming,     lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, disarming,     disarming_is_under_way},
     {wait, disarming,     cluster_is_unsettled},
     {B19,  disarming,     files_are_full_again,         begin,            wanting,       "a database file grew too large before the alarm cleared; starts over"},
@@ -180,7 +178,7 @@ constexpr Rule<SpaceState> rules[] = {
 }  // namespace
 
 std::optional<Turn<SpaceState>> turn_space(const State& state) {
-    return lifecycle::look<rules>(state, state.space);
+    return lifecycle::first_matching_rule<rules>(state, state.space);
 }
 
 std::span<const RuleText> space_rules() { return lifecycle::texts<rules>; }

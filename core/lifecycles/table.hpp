@@ -171,7 +171,7 @@ auto phase_after(const RuleOf<Rules>& rule) {
 
 // The answer of the first rule whose condition holds; nullopt: no rule answers.
 template <const auto& Rules, class View, class Data>
-std::optional<Turn<Data>> look(const View& view, const Data& data) {
+std::optional<Turn<Data>> first_matching_rule(const View& view, const Data& data) {
     const auto rule = std::find_if(std::begin(Rules), std::end(Rules), [&](const auto& row) {
         return row.phase == data.phase && row.when(view);
     });

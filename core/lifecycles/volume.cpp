@@ -127,7 +127,7 @@ constexpr Rule<VolumeState> rules[] = {
 }  // namespace
 
 std::optional<Turn<VolumeState>> turn_volume(const State& state) {
-    return lifecycle::look<rules>(state, state.volume);
+    return lifecycle::first_matching_rule<rules>(state, state.volume);
 }
 
 std::span<const RuleText> volume_rules() { return lifecycle::texts<rules>; }

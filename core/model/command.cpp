@@ -18,8 +18,8 @@ struct NameOf {
     const char* operator()(const StopEtcd&) const { return "StopEtcd"; }
     const char* operator()(const RebuildEtcd&) const { return "RebuildEtcd"; }
     const char* operator()(const WriteRecord&) const { return "WriteRecord"; }
-    const char* operator()(const AcquireAuthority&) const { return "AcquireAuthority"; }
-    const char* operator()(const ReleaseAuthority&) const { return "ReleaseAuthority"; }
+    const char* operator()(const AcquireLease&) const { return "AcquireLease"; }
+    const char* operator()(const ReleaseLease&) const { return "ReleaseLease"; }
     const char* operator()(const ListMembers&) const { return "ListMembers"; }
     const char* operator()(const AddLearner&) const { return "AddLearner"; }
     const char* operator()(const PromoteMember&) const { return "PromoteMember"; }

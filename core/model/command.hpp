@@ -51,20 +51,20 @@ struct RebuildEtcd {
     bool operator==(const RebuildEtcd&) const = default;
 };
 
-// The cluster record and authority.
+// The cluster record and the lease.
 struct WriteRecord {
     RecordRevision expected;  // the revision to replace; 0: there must be no record
     ClusterRecord record;     // replaces it; its own revision is higher
     Fence fence;              // 0: written without authority
     bool operator==(const WriteRecord&) const = default;
 };
-struct AcquireAuthority {
+struct AcquireLease {
     Span ttl;
-    bool operator==(const AcquireAuthority&) const = default;
+    bool operator==(const AcquireLease&) const = default;
 };
-struct ReleaseAuthority {
+struct ReleaseLease {
     Fence fence;
-    bool operator==(const ReleaseAuthority&) const = default;
+    bool operator==(const ReleaseLease&) const = default;
 };
 
 // Requests to etcd, through the client port of replica `via`. An adapter sends one that has a fence
@@ -161,11 +161,11 @@ struct ExitAgent {
 };
 
 // Append new commands at the end: digests and field numbers depend on the position.
-using CommandBody = std::variant<ExamineDisk, SetAsideData, StampVolume, StartEtcd, StopEtcd,
-                                 RebuildEtcd, WriteRecord, AcquireAuthority, ReleaseAuthority,
-                                 ListMembers, AddLearner, PromoteMember, RemoveMember, MoveLeader,
-                                 CompareContent, DisarmCorrupt, ProbeReplicas, WakeAt, ExitAgent,
-                                 Compact, Defragment, DisarmNospace, AskPeers, RunBackup>;
+using CommandBody =
+    std::variant<ExamineDisk, SetAsideData, StampVolume, StartEtcd, StopEtcd, RebuildEtcd,
+                 WriteRecord, AcquireLease, ReleaseLease, ListMembers, AddLearner, PromoteMember,
+                 RemoveMember, MoveLeader, CompareContent, DisarmCorrupt, ProbeReplicas, WakeAt,
+                 ExitAgent, Compact, Defragment, DisarmNospace, AskPeers, RunBackup>;
 
 struct Command {
     CommandId id;

@@ -10,7 +10,7 @@ struct NameOf {
     const char* operator()(const ReplicaProbed&) const { return "ReplicaProbed"; }
     const char* operator()(const MembersSeen&) const { return "MembersSeen"; }
     const char* operator()(const EtcdExited&) const { return "EtcdExited"; }
-    const char* operator()(const AuthorityLost&) const { return "AuthorityLost"; }
+    const char* operator()(const LeaseLost&) const { return "LeaseLost"; }
     const char* operator()(const TimerFired&) const { return "TimerFired"; }
     const char* operator()(const StopRequested&) const { return "StopRequested"; }
     const char* operator()(const RecoveryApproved&) const { return "RecoveryApproved"; }

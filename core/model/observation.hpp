@@ -55,10 +55,10 @@ struct EtcdExited {
     ChildExit exit;
     bool operator==(const EtcdExited&) const = default;
 };
-struct AuthorityLost {
+struct LeaseLost {
     Fence fence;
     std::string why;
-    bool operator==(const AuthorityLost&) const = default;
+    bool operator==(const LeaseLost&) const = default;
 };
 struct TimerFired {
     bool operator==(const TimerFired&) const = default;
@@ -89,9 +89,9 @@ struct EtcdSpawned {
     std::int32_t pid = 0;
     bool operator==(const EtcdSpawned&) const = default;
 };
-struct AuthorityGranted {
+struct LeaseGranted {
     Fence fence;
-    bool operator==(const AuthorityGranted&) const = default;
+    bool operator==(const LeaseGranted&) const = default;
 };
 struct LearnerAdded {
     MemberId member_id;
@@ -103,7 +103,7 @@ struct ContentCompared {
     SmallMap<Ordinal, ContentHash> hashes;
     bool operator==(const ContentCompared&) const = default;
 };
-using CommandResult = std::variant<Nothing, DiskReport, EtcdSpawned, AuthorityGranted, MemberList,
+using CommandResult = std::variant<Nothing, DiskReport, EtcdSpawned, LeaseGranted, MemberList,
                                    LearnerAdded, ContentCompared>;
 
 struct CommandEnded {
@@ -124,8 +124,8 @@ struct PeerReported {
 
 // Append new observations at the end: field numbers depend on the position.
 using Observation = std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaProbed, MembersSeen,
-                                 EtcdExited, AuthorityLost, TimerFired, StopRequested,
-                                 RecoveryApproved, CommandEnded, UnknownObservation, PeerReported>;
+                                 EtcdExited, LeaseLost, TimerFired, StopRequested, RecoveryApproved,
+                                 CommandEnded, UnknownObservation, PeerReported>;
 
 struct Event {
     EventSeq seq;

@@ -31,7 +31,7 @@ enum class RuleId : std::uint16_t {
     H01 = 501, H02, H03, H04, H05, H06, H07, H08, H09, H10, H11, H12, H13, H14, H15, H16, H17, H18,
     H19, H20, H21, H22, H23, H24, H25, H26, H27, H28, H29, H30, H31, H32, H33, H34, H35, H36, H37,
     H38, H39, H40,
-    // authority (core/lifecycles/lease.cpp)
+    // lease (core/lifecycles/lease.cpp)
     A01 = 601, A02, A03, A04, A05, A06, A07, A08, A09, A10, A11, A12,
     // what a replica may do with its volume (core/rules/recovery_table.cpp)
     D01 = 701, D02, D03, D04, D05, D06, D07, D08, D09, D10, D11, D12, D13, D14, D15, D16, D17, D18,

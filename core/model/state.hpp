@@ -119,7 +119,7 @@ struct Facts {
 
     bool stop_requested = false;
     std::optional<std::string> approved_token;
-    std::string unknown_event;    // not empty: why this agent makes no decisions beyond its replica
+    std::string halted_because;   // not empty: why this agent makes no decisions beyond its replica
     CommitSeen commit_seen;       // clients may have seen revisions up to it (S8)
     HashJudgement judged;         // forgotten when the voters change
     bool desired_unread = false;  // asked to stop, and the desired replicas were not read since
@@ -252,13 +252,13 @@ struct ChangeState {
     bool operator==(const ChangeState&) const = default;
 };
 
-enum class AuthorityPhase : std::uint8_t { without, acquiring, holding, releasing };
-struct AuthorityState {
-    AuthorityPhase phase = AuthorityPhase::without;
+enum class LeasePhase : std::uint8_t { without, acquiring, holding, releasing };
+struct LeaseState {
+    LeasePhase phase = LeasePhase::without;
     Fence fence;
     std::optional<Instant> work_since;  // since when there is work for an agent with authority
     Instant retry_at;
-    bool operator==(const AuthorityState&) const = default;
+    bool operator==(const LeaseState&) const = default;
 };
 
 // The CORRUPT alarm, or the doubt that should have raised it.
@@ -310,7 +310,7 @@ struct State {
     SmallMap<MemberId, MemberState> members;
     ClusterState cluster;
     ChangeState change;
-    AuthorityState authority;
+    LeaseState lease;
     CommandId last_command;
     SmallMap<CommandId, Command> in_flight;
     std::vector<Ordinal> probed;     // the replicas that are probed now

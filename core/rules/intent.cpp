@@ -82,7 +82,7 @@ bool founder_is_unrecorded(const ClusterRecord& record, Ordinal ordinal,
                record.founders.end();
 }
 
-bool entry_needs_authority(const Facts& facts, Ordinal ordinal, const ReplicaEntry& entry) {
+bool entry_needs_lease(const Facts& facts, Ordinal ordinal, const ReplicaEntry& entry) {
     const bool desired = ordinal.value < facts.desired->replicas;
     if (asks(entry)) return (desired && !content_is_undecided(facts)) || entry.member_id.value != 0;
     if (entry.member_id.value == 0) return false;
@@ -192,7 +192,7 @@ bool work_is_visible(const State& state) {
     if (!facts.desired || facts.desired->replicas == 0 || !some_member_serves(facts)) return false;
     for (const auto& [ordinal, entry] : facts.record->replicas) {
         if (founder_is_unrecorded(*facts.record, ordinal, entry) && !asks(entry)) continue;
-        if (entry_needs_authority(facts, ordinal, entry)) return true;
+        if (entry_needs_lease(facts, ordinal, entry)) return true;
     }
     // While it is undecided whose content is right, a silent member may hold the copy that decides,
     // so it is not removed.

@@ -31,7 +31,7 @@ bool admission_is_known(const State& state);
 // The planner's input; nullopt: there is no linearizable member list, or no replica is desired.
 std::optional<PlanView> plan_view(const State& state);
 
-// There is work for an agent with authority, as far as one without it can see.
+// There is work for an agent with the lease, as far as one without it can see.
 bool work_is_visible(const State& state);
 
 // How long a voter may be silent before it counts as failed. The limit is shorter for a replica

@@ -17,7 +17,7 @@ bool membership_moves(const State& state) {
 }
 
 bool wants_list(const State& state) {
-    if (state.authority.phase != AuthorityPhase::holding || list_is_evidence(state)) return false;
+    if (state.lease.phase != LeasePhase::holding || list_is_evidence(state)) return false;
     if (membership_moves(state) || !best_via(state.facts)) return false;
     // A list of another cluster is no evidence, however often it is read, and a member may refuse
     // at once. So the next request waits (S21).

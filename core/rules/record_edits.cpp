@@ -50,9 +50,9 @@ WriteRecord proposed(const State& state, ClusterRecord next) {
     const RecordRevision now = facts.record ? facts.record->revision : RecordRevision{};
     next.revision = RecordRevision{now.value + 1};
     if (next.home.empty()) next.home = facts.settings.home;
-    const bool holding = state.authority.phase == AuthorityPhase::holding;
-    if (holding) next.fence = state.authority.fence;
-    return WriteRecord{now, std::move(next), holding ? state.authority.fence : Fence{}};
+    const bool holding = state.lease.phase == LeasePhase::holding;
+    if (holding) next.fence = state.lease.fence;
+    return WriteRecord{now, std::move(next), holding ? state.lease.fence : Fence{}};
 }
 
 WriteRecord put_back(const State& state) {
@@ -163,7 +163,7 @@ bool own_entry_is_outdated(const State& state) {
     const ReplicaEntry* entry = own_entry(facts);
     const MemberStatus* status = own_status(facts);
     if (entry == nullptr || status == nullptr || entry->claim != VolumeClaim::holding) return false;
-    // If the entry names another member, the agent with authority has replaced this one, whose etcd
+    // If the entry names another member, the agent with the lease has replaced this one, whose etcd
     // is about to end.
     if (entry->member_id.value != 0 && entry->member_id != status->member_id) return false;
     if (entry->member_id.value == 0) return true;
@@ -210,7 +210,7 @@ ClusterRecord without_request(const Facts& facts) {
 
 ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id) {
     ClusterRecord record = known(facts);
-    // An agent that had authority before has already written this admission. The learner may have
+    // An agent that had the lease before has already written this admission. The learner may have
     // run since, and what the record knows of it must be kept (S5).
     const ReplicaEntry* before = record.replicas.find(ordinal);
     if (before != nullptr && before->member_id == id) return record;

@@ -51,7 +51,7 @@ ClusterRecord with_admission_asked(const Facts& facts, const std::string& reason
 // Takes the request for admission back: the volume that was empty holds its data again.
 ClusterRecord without_request(const Facts& facts);
 
-// Only with authority.
+// Only with the lease.
 ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id);
 ClusterRecord with_expelled(const Facts& facts, Ordinal ordinal);
 

@@ -67,7 +67,7 @@ std::string more_remembered(const Facts& facts) {
 // The agent itself.
 
 bool agent_stopped_deciding(const State& state) {
-    return !state.facts.unknown_event.empty() && !state.facts.stop_requested;
+    return !state.facts.halted_because.empty() && !state.facts.stop_requested;
 }
 bool volume_is_busy(const State& state) {
     const ProcessPhase phase = state.process.phase;
@@ -101,12 +101,12 @@ bool stays_until_removed(const Facts& facts) {
     const ReplicaEntry* entry = own_entry(facts);
     return entry != nullptr && entry->claim == VolumeClaim::holding &&
            entry->member_id.value != 0 && !facts.record->rebuild &&
-           facts.record->replicas.size() > 1 && facts.unknown_event.empty() &&
+           facts.record->replicas.size() > 1 && facts.halted_because.empty() &&
            !discontinuity(volume_of(facts));
 }
 bool agent_may_stop(const State& state) { return may_stop(state.facts); }
 bool final_mark_is_unwritten(const Facts& facts) {
-    if (!facts.unknown_event.empty()) return false;  // this agent makes no more decisions
+    if (!facts.halted_because.empty()) return false;  // this agent makes no more decisions
     if (facts.disk->shape != DiskShape::whole || !facts.record) return false;
     const ReplicaEntry* entry = own_entry(facts);
     const bool ours = entry != nullptr && entry->claim == VolumeClaim::holding &&
@@ -257,7 +257,7 @@ using Say = Words(const State&);
 
 Words nothing_more(const State&) { return {}; }
 Words read_error(const State& state) { return {.detail = state.facts.disk_unread.why}; }
-Words unknown_event(const State& state) { return {.detail = state.facts.unknown_event}; }
+Words unknown_event(const State& state) { return {.detail = state.facts.halted_because}; }
 Words unreadable_record(const State& state) { return {.detail = state.facts.record_unreadable}; }
 Words fault_of_volume(const State& state) { return {.detail = state.facts.disk->fault}; }
 Words both_revisions(const State& state) {

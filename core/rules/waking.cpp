@@ -35,10 +35,10 @@ bool own_content_is_doubted(const State& state) {
 }
 
 // Time in which this agent slept must not count as silence of the others, and the agent must notice
-// that it may have lost authority. A sleep shows only when a timer is late, so a timer must be
+// that it may have lost the lease. A sleep shows only when a timer is late, so a timer must be
 // near.
 bool must_notice_a_sleep(const State& state) {
-    return state.authority.phase == AuthorityPhase::holding || silence_is_measured(state) ||
+    return state.lease.phase == LeasePhase::holding || silence_is_measured(state) ||
            some_member_may_be_removed(state) || own_content_is_doubted(state);
 }
 

@@ -1,5 +1,5 @@
 // Checks each command at the instant when it is carried out, with full knowledge of all volumes,
-// the record and the holder of authority.
+// the record and the holder of the lease.
 #include <algorithm>
 
 #include "core/explain.hpp"
@@ -185,7 +185,7 @@ void Oracles::defragmenting(std::uint8_t o) {
     }
 }
 
-// S11: an agent that changes the cluster holds authority at this instant. S12: it knows the current
+// S11: an agent that changes the cluster holds the lease at this instant. S12: it knows the current
 // members. S13: no accused member is still in the cluster when its alarm is disarmed.
 void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) {
     ++findings_.counts.fenced;

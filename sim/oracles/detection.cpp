@@ -92,16 +92,16 @@ void Detection::look_at_volume(std::uint8_t o) {
     sight = Sight{};
 }
 
-// The agent with authority keeps all others from acting. While its clock stands still, none of its
+// The agent with the lease keeps all others from acting. While its clock stands still, none of its
 // time limits is reached.
 bool Detection::acting_clock_stands() const {
     return std::any_of(world_.agents.begin(), world_.agents.end(), [](const auto& agent) {
         return agent->alive() && !agent->ages() &&
-               agent->state().authority.phase == AuthorityPhase::holding;
+               agent->state().lease.phase == LeasePhase::holding;
     });
 }
 
-// The agent with authority can remove the learner through any member that serves. No member is
+// The agent with the lease can remove the learner through any member that serves. No member is
 // removed while it is undecided which content is right, while no replicas are desired, or while
 // etcd asks for a password, which no agent has.
 void Detection::look_at_learner() {

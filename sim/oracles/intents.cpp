@@ -36,8 +36,8 @@ std::uint8_t Intents::phase_of(Matter matter, const State& state) {
         case Matter::change:
             return phase(state.change.phase != ChangePhase::idle, state.change.phase);
         case Matter::authority: {
-            const AuthorityPhase now = state.authority.phase;
-            return phase(now == AuthorityPhase::acquiring || now == AuthorityPhase::releasing, now);
+            const LeasePhase now = state.lease.phase;
+            return phase(now == LeasePhase::acquiring || now == LeasePhase::releasing, now);
         }
         case Matter::alarm:
             return phase(state.alarm.phase == AlarmPhase::disarming, state.alarm.phase);
@@ -66,7 +66,7 @@ bool Intents::serves(Matter matter, const State& state, const CommandBody& body)
                         compare->replicas.end());
         }
         case Matter::authority:
-            return is_one_of<AcquireAuthority, ReleaseAuthority>(body);
+            return is_one_of<AcquireLease, ReleaseLease>(body);
         case Matter::alarm:
             return is_one_of<DisarmCorrupt>(body);
     }

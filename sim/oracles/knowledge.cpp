@@ -32,7 +32,7 @@ struct Impossible {
         return world.network.linked(agent, from) ? "" : "a report from a peer that it cannot reach";
     }
     std::string operator()(const CommandEnded& ended) const {
-        if (std::holds_alternative<AuthorityGranted>(ended.result)) return without_store();
+        if (std::holds_alternative<LeaseGranted>(ended.result)) return without_store();
         if (const auto* compared = std::get_if<ContentCompared>(&ended.result))
             for (const auto& [ordinal, hash] : compared->hashes)
                 if (hash.answered && !reaches_process(ordinal))
@@ -41,7 +41,7 @@ struct Impossible {
     }
     std::string operator()(const AgentStarted&) const { return {}; }
     std::string operator()(const EtcdExited&) const { return {}; }
-    std::string operator()(const AuthorityLost&) const { return {}; }
+    std::string operator()(const LeaseLost&) const { return {}; }
     std::string operator()(const TimerFired&) const { return {}; }
     std::string operator()(const StopRequested&) const { return {}; }
     std::string operator()(const RecoveryApproved&) const { return {}; }

@@ -281,8 +281,8 @@ void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
 }
 
 void Oracles::decided(std::uint8_t agent, const State& after, const Decision& decision) {
-    if (!after.facts.unknown_event.empty() && !world_.faults.goes_on(Fault::future_event, agent))
-        report("CORE", name(agent) + ": " + after.facts.unknown_event);
+    if (!after.facts.halted_because.empty() && !world_.faults.goes_on(Fault::future_event, agent))
+        report("CORE", name(agent) + ": " + after.facts.halted_because);
     for (Violation& one : violations(after, decision, findings_.counts.core))
         report(one.id.c_str(), "the core's own check failed on " + name(agent) + ": " + one.what);
 }

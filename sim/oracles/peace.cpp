@@ -67,7 +67,7 @@ std::size_t Peace::changes_left() const {
 // The limit of L6, with the times of this world. For each member: the host's pause before a pod is
 // started again (10 s) and its start (1 s); etcd's pause after an exit, its boot (1 s) and one join
 // that reached no peer (10 s); catching up and promotion (10 s); the store's lease; and twice five
-// seconds of health that etcd asks for. Once: authority, taken in turns, and an election (4 s).
+// seconds of health that etcd asks for. Once: the lease, taken in turns, and an election (4 s).
 Span Peace::bound_of(std::size_t changes) const {
     const Policy& policy = world_.config.policy;
     const Span member = seconds(11) + policy.restart_backoff_max + seconds(11) + seconds(10) +

@@ -20,7 +20,7 @@ constexpr Lane pods_lane{"pods", 1, true};
 constexpr Lane members_lane{"members", 9, true};
 constexpr Lane disks_lane{"disks", 1, true};
 constexpr Lane agents_lane{"agents", 10, true};
-constexpr Lane authority_lane{"authority", 15, false};
+constexpr Lane lease_lane{"authority", 15, false};
 constexpr Lane faults_lane{"faults", 10, false};
 constexpr Lane what_lane{"what", 0, false};
 
@@ -101,7 +101,7 @@ ReplicaGlimpse replica_of(const World& world, std::uint8_t o) {
     if (!world.agents[o]->alive()) return glimpse;
     const State& state = world.agents[o]->state();
     glimpse.phase = phase_name(Machine::replica, static_cast<std::uint8_t>(state.replica.phase));
-    glimpse.authority = world.store.holds(o, state.authority.fence, world.kernel.now);
+    glimpse.authority = world.store.holds(o, state.lease.fence, world.kernel.now);
     return glimpse;
 }
 
@@ -189,7 +189,7 @@ std::string legend() {
 std::string lanes_heading(std::size_t replicas) {
     std::string text;
     for (const Lane& lane : {time_lane, api_lane, pods_lane, members_lane, disks_lane, agents_lane,
-                             authority_lane, faults_lane, what_lane})
+                             lease_lane, faults_lane, what_lane})
         text += fitted(lane.name, width_of(lane, replicas));
     return trimmed(text);
 }
@@ -204,7 +204,7 @@ std::string lanes_line(const Glimpse& glimpse, const std::string& what) {
     text += cells(members_lane, glimpse, member_cell);
     text += cells(disks_lane, glimpse, [](const auto& one) { return std::string(1, one.disk); });
     text += cells(agents_lane, glimpse, agent_cell);
-    text += fitted(cut(glimpse.work, authority_lane.width), authority_lane.width);
+    text += fitted(cut(glimpse.work, lease_lane.width), lease_lane.width);
     text += fitted(cut(glimpse.faults, faults_lane.width), faults_lane.width);
     const std::size_t room = columns_max > text.size() ? columns_max - text.size() : 0;
     return trimmed(text + cut(what, std::max<std::size_t>(room, 20)));

@@ -83,7 +83,7 @@ std::string knowledge_of(const World& world, std::uint8_t o) {
     };
     std::string text = phase(Machine::replica, state.replica.phase) + ", cluster " +
                        phase(Machine::cluster, state.cluster.phase) + ", authority " +
-                       phase(Machine::authority, state.authority.phase);
+                       phase(Machine::authority, state.lease.phase);
     if (state.change.phase != ChangePhase::idle)
         text += ", repair of " + std::to_string(state.change.ordinal.value) + " " +
                 phase(Machine::membership_change, state.change.phase);

@@ -299,7 +299,7 @@ void Agent::note_coverage(const Record& record) {
     note(Machine::process, met.process.phase);
     note(Machine::cluster, met.cluster.phase);
     note(Machine::membership_change, met.change.phase);
-    note(Machine::authority, met.authority.phase);
+    note(Machine::authority, met.lease.phase);
     note(Machine::alarm, met.alarm.phase);
     note(Machine::space, met.space.phase);
 }
@@ -382,7 +382,7 @@ void Agent::renew_lease(std::uint64_t fence) {
     const bool ours = reached ? world_.store.renew(self_, lease_, ttl, now)
                               : world_.store.holds(self_, lease_, now + seconds(1));
     if (!ours) {
-        post(AuthorityLost{lease_, "the lease was not renewed"});
+        post(LeaseLost{lease_, "the lease was not renewed"});
         lease_ = Fence{};
         return;
     }

@@ -96,7 +96,7 @@ class Agent final : private PartOfWorld,
     void post_unknown();
     void forget_unknown();  // unless the core has got it already
     // For the rest of this life it makes no decisions beyond its own replica.
-    bool halted() const { return alive_ && !state().facts.unknown_event.empty(); }
+    bool halted() const { return alive_ && !state().facts.halted_because.empty(); }
     // Requests of this agent that are under way to the etcd of replica `via` get no answer.
     void break_off(std::uint8_t via);
     // False: no command with this number is on its way to another place.
@@ -138,7 +138,7 @@ class Agent final : private PartOfWorld,
         bool free = true;
     };
     // A report from another agent that is on its way to this one.
-    struct Letter {
+    struct ReportInTransit {
         PeerReport report;
         std::uint8_t from = 0;
         bool answered = false;  // it is an answer, and gets none
@@ -154,7 +154,7 @@ class Agent final : private PartOfWorld,
         Instant posted_at;
         bool asked = false;
     };
-    struct Carry;
+    struct Execute;
 
     // The engine's ports.
     Durable commit(std::span<const Record> records) override;
@@ -195,7 +195,7 @@ class Agent final : private PartOfWorld,
     void tick_peers();
     void exchange();
     void send_report(std::uint8_t peer, bool answered);
-    Letter& post_letter();
+    ReportInTransit& post_letter();
     void read_letter(std::uint32_t slot);
     void receive_report(std::uint8_t from, const PeerReport& report);
     void write_report(PeerReport& report);
@@ -247,7 +247,7 @@ class Agent final : private PartOfWorld,
     std::optional<ContentFound> found_identities_;  // its last, without what grows
     std::array<Remembered, 16> memory_{};
     std::array<Peer, 16> peers_{};
-    std::vector<Letter> letters_;
+    std::vector<ReportInTransit> letters_;
     PeerReport last_report_;  // the last report, without what grows by itself
     std::uint64_t decisions_ = 0;
 };

@@ -31,8 +31,7 @@ bool rests_on_desired(const CommandBody& body) {
 
 bool ends_in_the_store(const CommandBody& body) {
     return std::holds_alternative<WriteRecord>(body) ||
-           std::holds_alternative<AcquireAuthority>(body) ||
-           std::holds_alternative<ReleaseAuthority>(body);
+           std::holds_alternative<AcquireLease>(body) || std::holds_alternative<ReleaseLease>(body);
 }
 bool ends_in_etcd(const CommandBody& body) {
     return std::holds_alternative<ListMembers>(body) || std::holds_alternative<AddLearner>(body) ||
@@ -91,7 +90,7 @@ void Agent::start_command(const Command& command) {
     }
     if (const auto* exit = std::get_if<ExitAgent>(&command.body)) return leave(exit->reason);
     // The adapter stops renewing the lease before it releases it in the store, which may fail.
-    if (std::holds_alternative<ReleaseAuthority>(command.body)) lease_ = Fence{};
+    if (std::holds_alternative<ReleaseLease>(command.body)) lease_ = Fence{};
     std::uint32_t slot = 0;
     while (slot < waiting_.size() && !waiting_[slot].free)
         ++slot;
@@ -221,7 +220,7 @@ ContentCompared Agent::compare(const std::vector<Ordinal>& replicas) const {
 }
 
 // Carries out one command now. Requests that need a quorum are answered later, through World.
-struct Agent::Carry {
+struct Agent::Execute {
     Agent& agent;
     const Waiting& waiting;
     World& world = agent.world_;
@@ -284,7 +283,7 @@ struct Agent::Carry {
         world.store_changed();
         done();
     }
-    void operator()(const AcquireAuthority& body) const {
+    void operator()(const AcquireLease& body) const {
         if (const auto no = agent.api_refuses()) return agent.answer(waiting, *no);
         const auto fence = world.store.acquire(agent.self_, body.ttl, world.kernel.now);
         if (!fence) return refuse(Refusal::conflict, "held by another");
@@ -296,9 +295,9 @@ struct Agent::Carry {
         next.target = agent.self_;
         next.guard = fence->value;
         world.kernel.schedule(Span{body.ttl.us / 3}, next);
-        done(AuthorityGranted{*fence});
+        done(LeaseGranted{*fence});
     }
-    void operator()(const ReleaseAuthority& body) const {
+    void operator()(const ReleaseLease& body) const {
         if (const auto no = agent.api_refuses()) return agent.answer(waiting, *no);
         world.store.release(agent.self_, body.fence);
         done();
@@ -418,7 +417,7 @@ void Agent::execute(std::uint32_t slot) {
     if (rests_on_desired(waiting.command.body))
         if (auto no = desired_moved_on()) return answer(waiting, std::move(*no));
     world_.oracles.carrying_out(self_, waiting.command);
-    std::visit(Carry{*this, waiting}, waiting.command.body);
+    std::visit(Execute{*this, waiting}, waiting.command.body);
 }
 
 }  // namespace quorate::sim

@@ -55,7 +55,7 @@ void Agent::begin_peers() {
     lineage_ = {};
     for (Peer& peer : peers_)
         peer = Peer{};
-    for (Letter& letter : letters_)
+    for (ReportInTransit& letter : letters_)
         letter.free = true;
     for (const auto& [ordinal, fact] : state().facts.peers) {
         if (!fact.report.lineage.value.empty()) lineage_ = fact.report.lineage;
@@ -133,14 +133,14 @@ void Agent::send_report(std::uint8_t peer, bool answered) {
     peers_[peer].reported_content = found_identities_;
     peers_[peer].reported_reach = reach_so_far();
     peers_[peer].reported_at = world_.kernel.now;
-    Letter& letter = other.post_letter();
+    ReportInTransit& letter = other.post_letter();
     write_report(letter.report);
     letter.from = self_;
     letter.answered = answered;
 }
 
 // Schedules a report to this agent, and returns it for the sender to fill in.
-Agent::Letter& Agent::post_letter() {
+Agent::ReportInTransit& Agent::post_letter() {
     std::uint32_t slot = 0;
     while (slot < letters_.size() && !letters_[slot].free)
         ++slot;
@@ -158,7 +158,7 @@ Agent::Letter& Agent::post_letter() {
 }
 
 void Agent::read_letter(std::uint32_t slot) {
-    Letter& letter = letters_[slot];
+    ReportInTransit& letter = letters_[slot];
     letter.free = true;  // no report to this agent is written while it reads
     if (!world_.network.linked(self_, letter.from)) return;
     if (!can_report(state().facts, lineage_)) return;

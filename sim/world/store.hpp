@@ -1,5 +1,5 @@
 // The host's store for a cluster: the desired replicas, the cluster record with compare-and-swap,
-// and the lease of authority with its fence. Its own answers are always current; what agents see of
+// and the lease with its fence. Its own answers are always current; what agents see of
 // it may be old. It follows the rules of the real stores: tests/contract/store tests both.
 #pragma once
 

@@ -417,7 +417,7 @@ std::optional<std::string> World::parked() const {
 
 bool World::repair_under_way() const {
     return std::any_of(agents.begin(), agents.end(), [](const auto& agent) {
-        return agent->alive() && agent->state().authority.phase == AuthorityPhase::holding &&
+        return agent->alive() && agent->state().lease.phase == LeasePhase::holding &&
                agent->state().change.phase != ChangePhase::idle;
     });
 }
@@ -458,7 +458,7 @@ std::string World::why_not_steady() const {
             return "the agent of " + name + " is in phase " +
                    std::to_string(static_cast<int>(agent.state().replica.phase));
         if (!agent.says_ready()) return name + " is not reported ready";
-        if (agent.state().authority.phase != AuthorityPhase::without)
+        if (agent.state().lease.phase != LeasePhase::without)
             return "the agent of " + name + " still holds authority";
         if (agent.state().cluster.phase != ClusterPhase::following)
             return "the agent of " + name + " is in cluster phase " +

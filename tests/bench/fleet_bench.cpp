@@ -77,12 +77,12 @@ class Meter final : public Onlooker {
             load.reads += write->fence.value != 0 ? 2 : 1;
             load.writes += 1;
             load.watched_bytes += static_cast<double>(record_bytes_ * replicas);
-        } else if (const auto* acquire = std::get_if<AcquireAuthority>(&body)) {
+        } else if (const auto* acquire = std::get_if<AcquireLease>(&body)) {
             load.reads += 2;
             load.writes += 1;
             held_since_ = at;
             renewed_each_ = Span{acquire->ttl.us / renewals_per_ttl};
-        } else if (std::holds_alternative<ReleaseAuthority>(body)) {
+        } else if (std::holds_alternative<ReleaseLease>(body)) {
             load.reads += 1;
             load.writes += 1;
             for (Instant renewal = held_since_ + renewed_each_; renewal < at;

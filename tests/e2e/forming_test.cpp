@@ -59,7 +59,7 @@ TEST_F(Forming, DownStopsTheLeaderLast) {
 
 // Three founders were named, but only one replica was desired before the others began (S2), as if
 // the number had changed within those milliseconds.
-void name_three_founders(const local::Layout& layout) {
+void name_three_founders(const machine::Layout& layout) {
     ClusterRecord record;
     record.revision = RecordRevision{1};
     record.lineage = Lineage{"founded-by-three"};
@@ -73,9 +73,9 @@ void name_three_founders(const local::Layout& layout) {
     fs::create_directories(layout.record().parent_path());
     if (!pki::ensure_pki(layout.pki(), {"localhost", "127.0.0.1"}))
         throw std::runtime_error("there is no CA");
-    const auto written = local::swap_record(layout.record(), layout.lease(),
-                                            WriteRecord{RecordRevision{}, record, Fence{}},
-                                            local::Seal(layout.pki(), [](const std::string&) {}));
+    const auto written = machine::swap_record(
+        layout.record(), layout.lease(), WriteRecord{RecordRevision{}, record, Fence{}},
+        machine::Seal(layout.pki(), [](const std::string&) {}));
     if (!written || written->conflict) throw std::runtime_error("the record was not written");
 }
 

@@ -95,7 +95,7 @@ TEST_F(MigrationSources, ThePlanRefusesADiskThatIsTooSmall) {
     if (!Mount::possible()) GTEST_SKIP() << Mount::not_possible;
     std::optional<Mount> disk;
     Cluster::Options options = single();
-    options.before_start = [&](const local::Layout& layout) {
+    options.before_start = [&](const machine::Layout& layout) {
         disk.emplace(layout.replica(Ordinal{0}), "size=400m,mode=0700");
     };
     Cluster cluster(options);

@@ -98,10 +98,10 @@ TEST_F(QuorumLoss, NothingIsForcedWhileTheLostReplicaMayReturn) {
     form();
     const auto ids = cluster().member_ids(3);
     // Two of three are prevented from starting, but none of their data is lost.
-    std::optional<local::FileLock> locks[2];
+    std::optional<machine::FileLock> locks[2];
     cluster().while_dead({1, 2}, [&] {
         for (const int ordinal : {1, 2}) {
-            auto lock = local::FileLock::attempt(
+            auto lock = machine::FileLock::attempt(
                 cluster().layout().agent_lock(Ordinal{static_cast<std::uint32_t>(ordinal)}));
             ASSERT_TRUE(lock) << "replica " << ordinal << ": " << lock.error().what;
             locks[ordinal - 1] = std::move(*lock);
@@ -166,7 +166,7 @@ TEST_F(QuorumLoss, TwoWipedWhileTheThirdIsDownFormNoEmptyCluster) {
     stop_writing_and_settle(3);
     cluster().stop_all();
     {
-        auto down = local::FileLock::attempt(cluster().layout().agent_lock(Ordinal{0}));
+        auto down = machine::FileLock::attempt(cluster().layout().agent_lock(Ordinal{0}));
         ASSERT_TRUE(down);
         fs::remove_all(cluster().volume(1));
         fs::remove_all(cluster().volume(2));

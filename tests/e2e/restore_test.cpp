@@ -111,7 +111,7 @@ TEST_F(Restore, ThatIsKilledCanBeGivenUpOrRepeated) {
                    dir / "apply.log");
     ASSERT_TRUE(test::eventually(
         [&] {
-            const auto desired = local::read_desired(cluster().layout().desired());
+            const auto desired = machine::read_desired(cluster().layout().desired());
             return desired && *desired && (*desired)->replicas == 0;
         },
         std::chrono::milliseconds(1)));

@@ -92,19 +92,19 @@ TEST_P(Snapshots, AreRestoredByEtcdsOwnTools) {
     EXPECT_GE(made["keys"].get<int>(), 50);
 
     const Version version = etcd_release(GetParam())->version;
-    const auto tool = host::restore_tool(cluster_etcd, version);
+    const auto tool = agent::restore_tool(cluster_etcd, version);
     ASSERT_TRUE(tool) << tool.error().what;
     const fs::path restored = dir / "restored";
     const Ran ran = run({"env", "ETCDCTL_API=3", *tool, "snapshot", "restore", unpacked(made),
                          "--data-dir", restored});
     ASSERT_EQ(ran.status, 0) << ran.err;
-    const auto etcd = host::PrivateEtcd::start({cluster_etcd,
-                                                restored,
-                                                dir / "etcd.log",
-                                                "default",
-                                                std::nullopt,
-                                                {"--force-new-cluster"}},
-                                               seconds(60));
+    const auto etcd = agent::PrivateEtcd::start({cluster_etcd,
+                                                 restored,
+                                                 dir / "etcd.log",
+                                                 "default",
+                                                 std::nullopt,
+                                                 {"--force-new-cluster"}},
+                                                seconds(60));
     ASSERT_TRUE(etcd) << etcd.error().what;
     for (int i = 0; i < 50; ++i) {
         const auto value = (*etcd)->client().get("key" + std::to_string(i), seconds(10));

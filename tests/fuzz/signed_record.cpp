@@ -8,7 +8,7 @@
 #include "tests/support/temp_dir.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    using quorate::local::Seal;
+    using quorate::machine::Seal;
     static const quorate::test::TempDir pki;
     static const Seal seal = [] {
         std::ofstream(pki / "ca.key") << "a key that the fuzzer does not have";

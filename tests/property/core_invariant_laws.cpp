@@ -58,7 +58,7 @@ RC_GTEST_PROP(InvariantLaw, ARemovalIsJudgedByThoseThatServe, ()) {
         }
     }
     const bool unsafe = !one.learner && (others == 0 || 2 * live <= others);
-    const bool stranger = fence.value == 0 || state.authority.phase != AuthorityPhase::holding;
+    const bool stranger = fence.value == 0 || state.lease.phase != LeasePhase::holding;
     classify(unsafe, "unsafe");
     classify(!unsafe, "safe");
     classify(stranger, "without authority");

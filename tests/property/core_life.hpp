@@ -168,7 +168,7 @@ inline CommandResult any_brought(Dice& dice) {
         case 1:
             return EtcdSpawned{7};
         case 2:
-            return AuthorityGranted{Fence{dice.roll(3)}};
+            return LeaseGranted{Fence{dice.roll(3)}};
         case 3:
             return any_list(dice);
         case 4:
@@ -222,7 +222,7 @@ inline Observation Life::nonsense(const State& state, Dice& dice) const {
         case 7:
             return EtcdExited{{any_of<ExitClass>(dice, 16), 1, 0, "last words"}};
         case 8:
-            return AuthorityLost{Fence{dice.roll(3)}, "late"};
+            return LeaseLost{Fence{dice.roll(3)}, "late"};
         case 9:
             return dice.one_in(6) ? Observation(StopRequested{}) : Observation(TimerFired{});
         case 10:
@@ -316,8 +316,8 @@ struct Answer {
         return disk;
     }
     CommandResult operator()(const StartEtcd&) const { return EtcdSpawned{7}; }
-    CommandResult operator()(const AcquireAuthority&) const {
-        return AuthorityGranted{Fence{state.seq.value}};
+    CommandResult operator()(const AcquireLease&) const {
+        return LeaseGranted{Fence{state.seq.value}};
     }
     CommandResult operator()(const ListMembers&) const {
         MemberList list = good_list(state);

@@ -291,7 +291,7 @@ RC_GTEST_PROP(DesiredLaw, AFileSaysANumberAndAPolicyOrIsRefused, ()) {
     if (damaged && coin()) text.resize(any_offset(text));
     const fs::path path = place() / "desired.json";
     write(path, text);
-    const auto read = local::read_desired(path);
+    const auto read = machine::read_desired(path);
     classify(damaged, "damaged");
     classify(read.has_value(), "read");
     classify(!read, "refused");
@@ -307,34 +307,34 @@ RC_GTEST_PROP(DesiredLaw, AFileSaysANumberAndAPolicyOrIsRefused, ()) {
 
 RC_GTEST_PROP(SettingsLaw, ADurationIsReadBackFromItsText, ()) {
     const Span span{static_cast<std::int64_t>(test::word() >> (1 + below(60)))};
-    RC_ASSERT(host::parse_span(host::to_text(span)) == span);
-    std::string text = host::to_text(span);
+    RC_ASSERT(agent::parse_span(agent::to_text(span)) == span);
+    std::string text = agent::to_text(span);
     for (const std::uint32_t number : test::numbers(3))
         text.insert(number % (text.size() + 1), 1, "0hms.u- 9"[number % 9]);
-    const auto read = host::parse_span(text);
+    const auto read = agent::parse_span(text);
     classify(read.has_value(), "is a duration");
     classify(!read, "is none");
     if (read) RC_ASSERT(read->us >= 0);
-    if (read) RC_ASSERT(host::parse_span(host::to_text(*read)) == read);
+    if (read) RC_ASSERT(agent::parse_span(agent::to_text(*read)) == read);
 }
 
 RC_GTEST_PROP(SettingsLaw, AnyValueIsTakenAndPrintedAgainOrRefusedAndNothingChanged, ()) {
     static const std::vector<std::string> likely = {
         "5s", "200ms", "2m",   "1h", "64MiB",     "0s",           "",   "3", "1m30s",
         "-1", "10",    "1GiB", "7d", "--x=1 --y", "99999999999h", "tcp"};
-    host::Choices choices;
-    const auto keys = host::keys_of(choices);
+    agent::Choices choices;
+    const auto keys = agent::keys_of(choices);
     const std::string key = test::one_in(8) ? any_bytes(12) : test::one_of(keys).key;
     const std::string value = test::one_in(4) ? any_bytes(12) : test::one_of(likely);
-    const auto done = host::set(choices, key, value);
+    const auto done = agent::set(choices, key, value);
     classify(done.has_value(), "taken");
     classify(!done, "refused");
-    if (!done) RC_ASSERT(choices == host::Choices{});
+    if (!done) RC_ASSERT(choices == agent::Choices{});
     if (!done) return;
-    host::Choices again;
-    for (const host::KeyText& one : host::keys_of(choices)) {
+    agent::Choices again;
+    for (const agent::KeyText& one : agent::keys_of(choices)) {
         if (one.key == "etcd_arguments" && one.value.empty()) continue;
-        RC_ASSERT(host::set(again, one.key, one.value).has_value());
+        RC_ASSERT(agent::set(again, one.key, one.value).has_value());
     }
     RC_ASSERT(again == choices);
 }

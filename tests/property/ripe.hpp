@@ -17,7 +17,7 @@ inline State newborn(std::uint32_t self) {
 
 // An agent that exits, or makes no decisions any more, is of no use for a law.
 inline bool is_over(const State& state) {
-    return state.exiting || !state.facts.unknown_event.empty();
+    return state.exiting || !state.facts.halted_because.empty();
 }
 
 inline void take(State& state, Observation observation, Span later) {
@@ -77,7 +77,7 @@ inline World any_world() { return static_cast<World>(below(3)); }
 // Classifies a state for the histogram of a law.
 inline void classify_state(const State& state) {
     classify(state.replica.phase == ReplicaPhase::serving, "serves");
-    classify(state.authority.phase == AuthorityPhase::holding, "has authority");
+    classify(state.lease.phase == LeasePhase::holding, "has authority");
     classify(state.change.phase != ChangePhase::idle, "repairs");
     classify(state.cluster.phase == ClusterPhase::quorum_lost ||
                  state.cluster.phase == ClusterPhase::parked,

@@ -78,14 +78,14 @@ TEST(Alarm, IsNotDisarmedWhileAMemberDiffersFromTheMajority) {
     EXPECT_EQ("none", moved(turn_alarm(state)));
 }
 
-void without_authority(State& state) { state.authority.phase = AuthorityPhase::without; }
+void without_lease(State& state) { state.lease.phase = LeasePhase::without; }
 void by_an_outdated_list(State& state) { state.facts.list_current = false; }
 void during_a_change_of_membership(State& state) { state.change.phase = ChangePhase::catching_up; }
 void beside_a_learner(State& state) { state.facts.list->members.push_back(listed(3, true)); }
 
 TEST(Alarm, IsDisarmedOnlyWithAuthorityOverASettledMembership) {
-    for (const auto never : {without_authority, by_an_outdated_list, during_a_change_of_membership,
-                             beside_a_learner}) {
+    for (const auto never :
+         {without_lease, by_an_outdated_list, during_a_change_of_membership, beside_a_learner}) {
         State state = compared(alarmed(), HashVerdict::equal);
         never(state);
         EXPECT_EQ("none", moved(turn_alarm(state)));

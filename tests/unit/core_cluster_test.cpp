@@ -19,7 +19,7 @@ struct Case {
 
 void authority_is_held(State&) {}
 void all_is_as_desired(State&) {}
-void authority_is_gone(State& state) { state.authority = AuthorityState{}; }
+void lease_is_gone(State& state) { state.lease = LeaseState{}; }
 void none_has_served_for_long(State& state) { none_serves(state, hours(1)); }
 void a_replica_asks_admission(State& state) { asks_admission(state, 2); }
 void a_replica_is_surplus(State& state) { state.facts.desired->replicas = 2; }
@@ -33,10 +33,10 @@ void a_member_is_defragmented(State& state) {
 constexpr Case changes[] = {
     {following, none_has_served_for_long, "C12 -> quorum_lost"},
     {following, authority_is_held, "C01 -> steady"},
-    {following, authority_is_gone, "none"},
+    {following, lease_is_gone, "none"},
 
     {steady, none_has_served_for_long, "C13 -> quorum_lost"},
-    {steady, authority_is_gone, "C08 -> following"},
+    {steady, lease_is_gone, "C08 -> following"},
     {steady, a_replica_asks_admission, "C02 -> growing"},
     {steady, a_replica_is_surplus, "C03 -> shrinking"},
     {steady, a_member_has_failed, "C04 -> repairing"},
@@ -44,19 +44,19 @@ constexpr Case changes[] = {
     {steady, a_member_is_defragmented, "none"},
 
     {growing, none_has_served_for_long, "C14 -> quorum_lost"},
-    {growing, authority_is_gone, "C09 -> following"},
+    {growing, lease_is_gone, "C09 -> following"},
     {growing, a_change_is_under_way, "none"},
     {growing, a_replica_asks_admission, "none"},
     {growing, all_is_as_desired, "C05 -> steady"},
 
     {shrinking, none_has_served_for_long, "C15 -> quorum_lost"},
-    {shrinking, authority_is_gone, "C10 -> following"},
+    {shrinking, lease_is_gone, "C10 -> following"},
     {shrinking, a_change_is_under_way, "none"},
     {shrinking, a_replica_is_surplus, "none"},
     {shrinking, all_is_as_desired, "C06 -> steady"},
 
     {repairing, none_has_served_for_long, "C16 -> quorum_lost"},
-    {repairing, authority_is_gone, "C11 -> following"},
+    {repairing, lease_is_gone, "C11 -> following"},
     {repairing, a_change_is_under_way, "none"},
     {repairing, a_member_has_failed, "none"},
     {repairing, all_is_as_desired, "C07 -> steady"},
@@ -71,10 +71,10 @@ TEST(Cluster, TheAgentWithAuthorityMakesOneChangeAfterTheOther) {
     }
 }
 
-// An agent without authority. No member has served for `span`.
+// An agent without the lease. No member has served for `span`.
 State outage(Span span = hours(1)) {
     State state = test::state();
-    state.authority = AuthorityState{};
+    state.lease = LeaseState{};
     state.cluster.phase = following;
     none_serves(state, span);
     return state;

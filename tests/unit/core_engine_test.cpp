@@ -54,7 +54,7 @@ using Calls = std::vector<std::string>;
 
 TEST_F(EngineTest, ACommandIsReleasedAfterItsRecordIsDurable) {
     EXPECT_EQ(take({EtcdExited{}}), Durable::yes);
-    const Calls expected = {"commit 11@1", "ReleaseAuthority", "ExamineDisk", "ProbeReplicas"};
+    const Calls expected = {"commit 11@1", "ReleaseLease", "ExamineDisk", "ProbeReplicas"};
     EXPECT_EQ(world.calls, expected);
 }
 

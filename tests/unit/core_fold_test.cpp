@@ -258,14 +258,14 @@ TEST(FoldLife, ANewOneKeepsOnlyItsPlaceInTheJournal) {
     EXPECT_EQ(EventSeq{11}, fresh.seq);
     EXPECT_EQ(Ordinal{1}, fresh.facts.settings.self);
     EXPECT_EQ(std::nullopt, fresh.facts.record);
-    EXPECT_EQ(AuthorityPhase::without, fresh.authority.phase);
+    EXPECT_EQ(LeasePhase::without, fresh.lease.phase);
     EXPECT_EQ(fresh.now, fresh.facts.none_serves_since) << "no quorum is called lost at once";
 }
 
 TEST(FoldAuthority, LosingAnOlderFenceIsOldNews) {
     const State state = test::state();
-    EXPECT_EQ(Fence{6}, after(state, AuthorityLost{Fence{5}, ""}).authority.fence);
-    EXPECT_EQ(Fence{}, after(state, AuthorityLost{Fence{6}, ""}).authority.fence);
+    EXPECT_EQ(Fence{6}, after(state, LeaseLost{Fence{5}, ""}).lease.fence);
+    EXPECT_EQ(Fence{}, after(state, LeaseLost{Fence{6}, ""}).lease.fence);
 }
 
 TEST(FoldDesired, MoreThanThereAreAddressesIsAsManyAsThereAre) {

@@ -70,7 +70,7 @@ TEST(Wake, IsSoonEnoughToNoticeASleepWhileTheAgentHasAuthority) {
 
 TEST(Wake, IsTheEarliestInstantThatAConditionWaitsFor) {
     State state = test::state();
-    state.authority = AuthorityState{};
+    state.lease = LeaseState{};
     state.process.phase = ProcessPhase::backing_off;
     state.process.retry_at = now + seconds(3);
     EXPECT_EQ(now + seconds(3), wakes_at(state));

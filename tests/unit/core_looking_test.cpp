@@ -34,7 +34,7 @@ TEST(Look, E01AListOnlyUnderAuthority) {
     State state = content_with_what_it_knows();
     state.facts.list_current = false;
     EXPECT_EQ(Wanted{E01}, looks(state));
-    state.authority.phase = AuthorityPhase::acquiring;
+    state.lease.phase = LeasePhase::acquiring;
     EXPECT_EQ(Wanted{}, looks(state));
 }
 TEST(Look, E01AListThatWasRefusedIsAskedForAtThePaceOfRetries) {

@@ -129,7 +129,7 @@ TEST(Member, AFailedMemberIsMeasuredAgainAfterThisAgentSlept) {
 
 TEST(Member, AnAgentNoticesItsOwnSleepWhileAMemberIsFailed) {
     State state = test::state();
-    state.authority = AuthorityState{};
+    state.lease = LeaseState{};
     silent(state, 2, hours(1));
     state.members[member_id(2)].phase = failed;
     EXPECT_LE(wakes_at(state), now + state.facts.settings.policy.probe_period);

@@ -28,7 +28,7 @@ State examining_the_volume() {
     facts.examined_at = test::now;
     facts.reach = Reach{Epoch{2}, facts.disk->last, {}};
     facts.probes.clear();
-    state.authority = AuthorityState{};
+    state.lease = LeaseState{};
     state.cluster = ClusterState{};
     return state;
 }

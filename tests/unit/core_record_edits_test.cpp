@@ -29,7 +29,7 @@ TEST(Proposed, ComparesWithTheRevisionKnownAndSwapsTheNext) {
 
 TEST(Proposed, CarriesNoFenceWithoutAuthority) {
     State state = test::state();
-    state.authority.phase = AuthorityPhase::releasing;
+    state.lease.phase = LeasePhase::releasing;
     state.facts.record->fence = Fence{5};
     const WriteRecord write = proposed(state, *state.facts.record);
     EXPECT_EQ(Fence{}, write.fence);

@@ -159,7 +159,7 @@ TEST(Replica, StaysIdleWhileTheClusterIsRebuiltFromAnother) {
 
 TEST(Replica, AParkedReplicaCanStillBeStopped) {
     State state = in(ReplicaPhase::parked);
-    state.facts.unknown_event = "event type 99";
+    state.facts.halted_because = "event type 99";
     const Step next = observe(state, StopRequested{});
     EXPECT_EQ(ReplicaPhase::leaving, next.next.replica.phase);
     EXPECT_TRUE(next.next.exiting);

@@ -22,7 +22,7 @@ void sizes_are(State& state, std::uint64_t file_mib, std::uint64_t used_mib) {
         size_is(state, one, file_mib, used_mib);
 }
 
-// Replica 0 leads and has authority. All members report the alarm, and their files fill the quota
+// Replica 0 leads and has the lease. All members report the alarm, and their files fill the quota
 // of 100 MiB.
 State full(SpacePhase phase) {
     State state = test::state();
@@ -53,7 +53,7 @@ void the_alarm_is_gone(State& state) {
     for (auto& [ordinal, probe] : state.facts.probes)
         probe.status.alarm_nospace = false;
 }
-void authority_is_gone(State& state) { state.authority.phase = AuthorityPhase::without; }
+void lease_is_gone(State& state) { state.lease.phase = LeasePhase::without; }
 void the_compaction_is_done(State& state) { state.facts.compacted = state.space.compacting_at; }
 void the_files_have_room(State& state) { sizes_are(state, 80, 80); }
 void the_pages_have_room(State& state) { sizes_are(state, 100, 80); }
@@ -68,20 +68,20 @@ constexpr Case cases[] = {
     {enough, the_alarm_stands, "B01 -> wanting"},
 
     {wanting, the_alarm_is_gone, "B11 -> enough"},
-    {wanting, authority_is_gone, "none"},
+    {wanting, lease_is_gone, "none"},
     {wanting, the_alarm_stands, "B02 Compact -> compacting"},
 
     {compacting, the_alarm_is_gone, "B12 -> enough"},
-    {compacting, authority_is_gone, "B16 -> wanting"},
+    {compacting, lease_is_gone, "B16 -> wanting"},
     {compacting, the_compaction_is_done, "B04 -> defragmenting"},
     {compacting, the_alarm_stands, "B03 Compact -> compacting"},
 
     {defragmenting, the_alarm_is_gone, "B13 -> enough"},
-    {defragmenting, authority_is_gone, "B17 -> wanting"},
+    {defragmenting, lease_is_gone, "B17 -> wanting"},
     {defragmenting, the_alarm_stands, "B05 Defragment -> defragmenting"},
 
     {disarming, the_alarm_is_gone, "B14 -> enough"},
-    {disarming, authority_is_gone, "B18 -> wanting"},
+    {disarming, lease_is_gone, "B18 -> wanting"},
     {disarming, the_alarm_stands, "B19 -> wanting"},
     {disarming, the_files_have_room, "B09 DisarmNospace -> disarming"},
 

@@ -33,7 +33,7 @@ TEST(Halt, KeepsEtcdRunning) {
     EXPECT_TRUE(wants_etcd(halted()));
 }
 
-TEST(Halt, GivesAuthorityBack) { EXPECT_EQ(AuthorityPhase::releasing, halted().authority.phase); }
+TEST(Halt, GivesAuthorityBack) { EXPECT_EQ(LeasePhase::releasing, halted().lease.phase); }
 
 TEST(Halt, LeavesAChangeOfMembershipWhereItIs) {
     EXPECT_EQ(removal(ChangePhase::moving_leader).change, halted().change);

@@ -26,7 +26,7 @@ TEST(VolumeTable, AVolumeThatContinuesItsMemberIsClaimed) {
 
 TEST(VolumeTable, AnEventOfANewerReleaseParksTheReplica) {
     State state = stopped();
-    state.facts.unknown_event = "event type 99";
+    state.facts.halted_because = "event type 99";
     EXPECT_EQ("X01 -> parked", moved(turn_replica(state)));
     EXPECT_EQ(
         "this agent stopped making decisions after an unknown event or an internal error: event "
@@ -721,7 +721,7 @@ State admitted() {
     own(state).initial_cluster =
         "quorate-0=" + peer_url(0) + ",quorate-1=" + peer_url(1) + ",quorate-2=" + peer_url(2);
     state.replica.written_at = state.now - seconds(2);
-    state.authority = AuthorityState{};
+    state.lease = LeaseState{};
     return state;
 }
 

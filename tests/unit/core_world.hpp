@@ -123,7 +123,7 @@ inline void probe(State& state, std::uint32_t ordinal, MemberStatus status) {
 }
 
 // The agent of replica `self`. All members serve, the member list is current, the agent holds
-// authority, and the other agents have reported in this life.
+// the lease, and the other agents have reported in this life.
 inline State state(std::uint32_t self = 0, std::uint32_t replicas = 3) {
     State state;
     state.seq = EventSeq{10};
@@ -155,8 +155,8 @@ inline State state(std::uint32_t self = 0, std::uint32_t replicas = 3) {
     state.volume.nonce = Nonce{70 + self};
     state.volume.nonces = 1;
     state.process.phase = ProcessPhase::serving;
-    state.authority.phase = AuthorityPhase::holding;
-    state.authority.fence = Fence{6};
+    state.lease.phase = LeasePhase::holding;
+    state.lease.fence = Fence{6};
     state.cluster.phase = ClusterPhase::steady;
     state.last_command = CommandId{20};
     return state;
@@ -207,7 +207,7 @@ inline void silent(State& state, std::uint32_t ordinal, Span span) {
         *member = {MemberPhase::suspect, Ordinal{ordinal}, state.now - span};
 }
 
-// The rule that answers, with the commands that it gives: "A01 AcquireAuthority", or "C05".
+// The rule that answers, with the commands that it gives: "A01 AcquireLease", or "C05".
 template <class Data>
 std::string decided(const std::optional<Turn<Data>>& turn) {
     std::string text = answer(turn);
@@ -249,7 +249,7 @@ inline std::optional<Instant> wakes_at(const State& state) {
     turn_process(state);
     for (const auto& [id, member] : state.members)
         turn_member(state, id);
-    turn_authority(state);
+    turn_lease(state);
     turn_alarm(state);
     turn_space(state);
     turn_cluster(state);

@@ -45,7 +45,7 @@ class Replay : public testing::Test {
     static CommandResult Bring(const CommandBody& body) {
         if (std::holds_alternative<ExamineDisk>(body)) return DiskReport{};
         if (std::holds_alternative<StartEtcd>(body)) return EtcdSpawned{4711};
-        if (std::holds_alternative<AcquireAuthority>(body)) return AuthorityGranted{Fence{1}};
+        if (std::holds_alternative<AcquireLease>(body)) return LeaseGranted{Fence{1}};
         return Nothing{};
     }
 

@@ -145,7 +145,7 @@ TEST(WireEnums, AreThoseOfTheCore) {
     ExpectTheSameNames<MemberPhase>("MemberPhase");
     ExpectTheSameNames<ClusterPhase>("ClusterPhase");
     ExpectTheSameNames<ChangePhase>("ChangePhase");
-    ExpectTheSameNames<AuthorityPhase>("AuthorityPhase");
+    ExpectTheSameNames<LeasePhase>("LeasePhase");
     ExpectTheSameNames<AlarmPhase>("AlarmPhase");
     ExpectTheSameNames<SpacePhase>("SpacePhase");
     ExpectTheSameNames<BackupPhase>("BackupPhase");

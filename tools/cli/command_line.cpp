@@ -28,7 +28,7 @@ Exit say(const CLI::App& app, const CLI::ParseError& error) {
     const std::vector<std::string> left = asked->remaining();
     if (!verbs.empty() && !left.empty() && !left.front().starts_with("-"))
         line = "unknown command \"" + left.front() + "\"; the closest match is \"" +
-               host::nearest(left.front(), verbs) + "\"";
+               agent::nearest(left.front(), verbs) + "\"";
     return fail(Exit::usage, line + "; " + command + " --help lists the choices");
 }
 

@@ -38,8 +38,8 @@ constexpr const char* pod_spool_dir = "/tmp/backup-spool";
 
 constexpr Span backup_secret_deadline = seconds(2);
 
-host::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
-    host::BackupSpec backup;
+agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
+    agent::BackupSpec backup;
     backup.settings = config / "backup.json";
     backup.credentials = pod_credentials_dir;
     backup.signing_key = std::filesystem::path(pod_pki_dir) / pki::signing_key_file;
@@ -52,13 +52,13 @@ host::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
 }
 
 Result<void> fetch_credentials(const kube::Client& client, const kube::Names& names,
-                               const host::BackupSettings& settings) {
-    if (settings.secret.empty()) return host::write_credentials(pod_credentials_dir, {});
+                               const agent::BackupSettings& settings) {
+    if (settings.secret.empty()) return agent::write_credentials(pod_credentials_dir, {});
     const auto data = kube::read_secret(client, names, settings.secret, backup_secret_deadline);
-    if (data) return host::write_credentials(pod_credentials_dir, *data);
+    if (data) return agent::write_credentials(pod_credentials_dir, *data);
     // While the API server is away, the last copy stays in use.
     const bool has_copy =
-        !host::read_credentials(pod_credentials_dir).value_or(host::Variables()).empty();
+        !agent::read_credentials(pod_credentials_dir).value_or(agent::Variables()).empty();
     if (has_copy && data.error().kind != FailureKind::refused) return {};
     return tl::unexpected(data.error());
 }
@@ -73,13 +73,13 @@ Result<void> keep_backup_pod_certificate(const kube::Client& client, const kube:
                                       backup_secret_deadline, pki::client_name);
 }
 
-Result<host::Variables> begin_variables(const std::filesystem::path& config) {
+Result<agent::Variables> begin_variables(const std::filesystem::path& config) {
     const std::filesystem::path file = config / "begin-from.json";
     const auto text = read_file(file);
     if (!text) return tl::unexpected(text.error());
     const nlohmann::json json = json_in(text->value_or("{}"));
     if (!json.is_object()) return refused("is not a JSON object; run helm upgrade again", file);
-    host::Variables all;
+    agent::Variables all;
     for (const auto& [name, value] : json.items())
         if (name.starts_with("QUORATE_BEGIN_")) all[name] = plain_text(value);
     return all;
@@ -87,8 +87,8 @@ Result<host::Variables> begin_variables(const std::filesystem::path& config) {
 
 // Replicas cannot see a store on the claim, so they form an empty cluster even beside the backup
 // of one that was lost. At least its backups must not begin there unless a person says so.
-Result<void> check_claim(const std::filesystem::path& config, const local::Layout& layout,
-                         const host::BackupSettings& settings) {
+Result<void> check_claim(const std::filesystem::path& config, const machine::Layout& layout,
+                         const agent::BackupSettings& settings) {
     const auto begin = begin_variables(config);
     if (begin && begin->contains("QUORATE_BEGIN_EMPTY")) return {};
     const nlohmann::json status = cluster_status(layout);
@@ -112,15 +112,15 @@ Result<void> check_claim(const std::filesystem::path& config, const local::Layou
 
 Exit run_backup_pod(const std::filesystem::path& config) {
     // The verbs in this pod find their cluster as those in an agent's pod do.
-    const local::Layout layout(pod_run_dir);
+    const machine::Layout layout(pod_run_dir);
     if (auto made = make_directory(layout.cluster()); !made)
         return fail(Exit::failed, made.error());
     if (auto noted = replace_file(layout.pod(), "backup\n"); !noted)
         return fail(Exit::failed, noted.error());
-    const auto lock = local::FileLock::attempt(layout.up_lock());
+    const auto lock = machine::FileLock::attempt(layout.up_lock());
     if (!lock) return fail(Exit::failed, lock.error());
 
-    host::BackupSpec spec = backup_of_any_pod(config);
+    agent::BackupSpec spec = backup_of_any_pod(config);
     spec.is_backup_pod = true;
     spec.fetch_secrets = [config, layout, passed = false](const auto& settings) mutable {
         const Result<void> fine = passed ? Result<void>() : check_claim(config, layout, settings);
@@ -129,12 +129,12 @@ Exit run_backup_pod(const std::filesystem::path& config) {
     };
     Loop loop;
     Tasks tasks(loop, 1);
-    host::Backup backup(loop, tasks, spec, [](log::Level, const std::string& line) {
+    agent::Backup backup(loop, tasks, spec, [](log::Level, const std::string& line) {
         std::cout << line << std::endl;
     });
     const auto server = http::Server::start(
-        loop, "0.0.0.0:" + std::to_string(host::backup_pod_port), {[&](const http::Call& call) {
-            if (call.path != host::backup_pod_page) return http::Page{404, ""};
+        loop, "0.0.0.0:" + std::to_string(agent::backup_pod_port), {[&](const http::Call& call) {
+            if (call.path != agent::backup_pod_page) return http::Page{404, ""};
             return http::Page{200, backup.report().progress.json, "application/json"};
         }});
     if (!server) {
@@ -165,19 +165,19 @@ Exit serve_backup_store(const std::string& url) {
 
 }  // namespace
 
-host::BackupSpec backup_in_pod(const std::filesystem::path& config,
-                               std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                               const std::string& pod) {
-    host::BackupSpec backup = backup_of_any_pod(config);
+agent::BackupSpec backup_in_pod(const std::filesystem::path& config,
+                                std::shared_ptr<const kube::Client> client,
+                                const kube::Names& names, const std::string& pod) {
+    agent::BackupSpec backup = backup_of_any_pod(config);
     backup.fetch_secrets = [api = std::move(client), names, key = backup.signing_key](
-                               const host::BackupSettings& settings) -> Result<void> {
+                               const agent::BackupSettings& settings) -> Result<void> {
         if (auto kept = kube::ensure_backup_key(*api, names, key, backup_secret_deadline); !kept)
             return kept;
         return settings.pod.empty() ? fetch_credentials(*api, names, settings)
                                     : keep_backup_pod_certificate(*api, names);
     };
     backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
-    backup.details = [names, pod](const host::BackupSettings& settings) {
+    backup.details = [names, pod](const agent::BackupSettings& settings) {
         using Words = std::vector<std::string>;
         if (settings.pod.empty()) return Words{"kubectl", "logs", pod, "--namespace", names.space};
         return Words{"kubectl",
@@ -191,14 +191,14 @@ host::BackupSpec backup_in_pod(const std::filesystem::path& config,
     return backup;
 }
 
-Result<void> with_begin_variables(const host::BackupSpec& backup,
+Result<void> with_begin_variables(const agent::BackupSpec& backup,
                                   const std::function<Result<void>()>& begin) {
     auto variables = begin_variables(backup.settings.parent_path());
     if (!variables) return tl::unexpected(variables.error());
     // Settings that cannot be read are the backup's problem; they must not keep etcd down.
-    const host::BackupSettings settings = host::read_backup_settings(backup.settings)
-                                              .value_or(std::nullopt)
-                                              .value_or(host::BackupSettings());
+    const agent::BackupSettings settings = agent::read_backup_settings(backup.settings)
+                                               .value_or(std::nullopt)
+                                               .value_or(agent::BackupSettings());
     // A replica that only restarts must not wait for the API server.
     const std::filesystem::path volume = pod_data_dir;
     const bool may_begin = !present(volume / "etcd" / "member") || present(volume / "restoring");
@@ -210,7 +210,7 @@ Result<void> with_begin_variables(const host::BackupSpec& backup,
         if (auto fetched = backup.fetch_secrets(settings); !fetched) warn(text_of(fetched.error()));
         if (!has_own_key)
             variables->merge(
-                host::store_variables(settings, backup.credentials).value_or(host::Variables()));
+                agent::store_variables(settings, backup.credentials).value_or(agent::Variables()));
     }
     const ScopedVariables scope(*variables);
     return begin();

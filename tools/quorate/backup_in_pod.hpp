@@ -16,14 +16,14 @@
 namespace quorate::cli {
 
 // For the agent of the pod `pod`. `config`: the directory of the chart's ConfigMap.
-host::BackupSpec backup_in_pod(const std::filesystem::path& config,
-                               std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                               const std::string& pod);
+agent::BackupSpec backup_in_pod(const std::filesystem::path& config,
+                                std::shared_ptr<const kube::Client> client,
+                                const kube::Names& names, const std::string& pod);
 
 // Calls `begin` with the variables that begin_in_pod.hpp lists, which come from begin-from.json in
 // the ConfigMap, and with those that lead to the backup's store. They are not part of the pod's
 // specification, so that a change restarts no pod and reaches a pod that waits for it.
-Result<void> with_begin_variables(const host::BackupSpec& backup,
+Result<void> with_begin_variables(const agent::BackupSpec& backup,
                                   const std::function<Result<void>()>& begin);
 
 // `quorate backup run` and `quorate backup serve`, which the chart and the kubectl plugin use.

@@ -18,8 +18,8 @@
 namespace quorate::cli {
 namespace {
 
-using host::BackupSettings;
-using host::Variables;
+using agent::BackupSettings;
+using agent::Variables;
 
 // Without retention a store grows until it is full. This deletes nothing younger than a week.
 constexpr const char* default_backup_keep = "within=7d,weekly=5,monthly=12";
@@ -44,7 +44,7 @@ bool variable_is_secret(std::string_view name, const std::string& value) {
 
 // These say which identity is used. They are replaced together, so that two never mix.
 bool variable_is_identity(std::string_view name) {
-    return host::is_part_of_key(name) || name == "AWS_PROFILE" || name == "AWS_ROLE_ARN" ||
+    return agent::is_part_of_key(name) || name == "AWS_PROFILE" || name == "AWS_ROLE_ARN" ||
            name == "AWS_SHARED_CREDENTIALS_FILE" || name == "AWS_WEB_IDENTITY_TOKEN_FILE" ||
            name.starts_with("AWS_CONTAINER_") || name == "QUORATE_STORE_SECRETS_DIR";
 }
@@ -180,11 +180,11 @@ Result<void> check_backup_store(const BackupPlan& plan) {
 }
 
 // nullopt: the file is damaged, and the change names no store to begin again with.
-Result<std::optional<BackupPlan>> remembered_backup(const local::Layout& layout,
+Result<std::optional<BackupPlan>> remembered_backup(const machine::Layout& layout,
                                                     const BackupChange& change,
                                                     const BackupChange& older) {
-    const auto read = host::read_backup_settings(backup_settings_file(layout));
-    const auto credentials = host::read_credentials(backup_credentials_directory(layout));
+    const auto read = agent::read_backup_settings(backup_settings_file(layout));
+    const auto credentials = agent::read_credentials(backup_credentials_directory(layout));
     if (!credentials) return tl::unexpected(credentials.error());
     BackupPlan plan{.credentials = *credentials};
     if (read && *read) {
@@ -205,15 +205,15 @@ Result<std::optional<BackupPlan>> remembered_backup(const local::Layout& layout,
 
 }  // namespace
 
-std::filesystem::path backup_settings_file(const local::Layout& layout) {
+std::filesystem::path backup_settings_file(const machine::Layout& layout) {
     return layout.root() / "backup" / "settings.json";
 }
 
-std::filesystem::path backup_credentials_directory(const local::Layout& layout) {
+std::filesystem::path backup_credentials_directory(const machine::Layout& layout) {
     return layout.root() / "backup" / "credentials";
 }
 
-BackupChange backup_change_of(const host::Choices& choices) {
+BackupChange backup_change_of(const agent::Choices& choices) {
     BackupChange change{.schedule = choices.backup_schedule,
                         .keep = choices.backup_keep,
                         .drill = choices.backup_drill};
@@ -224,7 +224,7 @@ BackupChange backup_change_of(const host::Choices& choices) {
     return change;
 }
 
-Result<BackupPlan> plan_backup(const local::Layout& layout, const BackupChange& change,
+Result<BackupPlan> plan_backup(const machine::Layout& layout, const BackupChange& change,
                                const BackupChange& older) {
     const auto remembered = remembered_backup(layout, change, older);
     if (!remembered) return tl::unexpected(remembered.error());
@@ -262,17 +262,17 @@ Result<BackupPlan> plan_backup(const local::Layout& layout, const BackupChange& 
     return plan;
 }
 
-Result<void> save_backup(const local::Layout& layout, const BackupPlan& plan) {
+Result<void> save_backup(const machine::Layout& layout, const BackupPlan& plan) {
     if (!plan.is_changed) return {};
     // Agents act on the settings, so the credentials must be there before them.
     if (auto written =
-            host::write_credentials(backup_credentials_directory(layout), plan.credentials);
+            agent::write_credentials(backup_credentials_directory(layout), plan.credentials);
         !written)
         return written;
-    return host::write_backup_settings(backup_settings_file(layout), plan.settings);
+    return agent::write_backup_settings(backup_settings_file(layout), plan.settings);
 }
 
-std::string render(const BackupPlan& plan, const local::Layout& layout) {
+std::string render(const BackupPlan& plan, const machine::Layout& layout) {
     const BackupSettings& settings = plan.settings;
     if (!settings.enabled) return "the cluster has no backup\n";
     std::string text =
@@ -287,11 +287,11 @@ std::string render(const BackupPlan& plan, const local::Layout& layout) {
     return text;
 }
 
-void use_remembered_variables(const local::Layout& layout, const std::string& place) {
-    const auto settings = host::read_backup_settings(backup_settings_file(layout));
+void use_remembered_variables(const machine::Layout& layout, const std::string& place) {
+    const auto settings = agent::read_backup_settings(backup_settings_file(layout));
     if (!settings || !*settings || (*settings)->store != place) return;
     if (has_identity(own_store_variables())) return;
-    const auto variables = host::store_variables(**settings, backup_credentials_directory(layout));
+    const auto variables = agent::store_variables(**settings, backup_credentials_directory(layout));
     for (const auto& [name, value] : variables.value_or(Variables()))
         ::setenv(name.c_str(), value.c_str(), 0);
 }

@@ -19,8 +19,8 @@
 
 namespace quorate::cli {
 
-std::filesystem::path backup_settings_file(const local::Layout& layout);
-std::filesystem::path backup_credentials_directory(const local::Layout& layout);
+std::filesystem::path backup_settings_file(const machine::Layout& layout);
+std::filesystem::path backup_credentials_directory(const machine::Layout& layout);
 
 // What a person asked for. Whatever is empty stays as it was; the word "none" clears it.
 struct BackupChange {
@@ -36,11 +36,11 @@ struct BackupChange {
 };
 
 // The change that the settings backup_* ask for.
-BackupChange backup_change_of(const host::Choices& choices);
+BackupChange backup_change_of(const agent::Choices& choices);
 
 struct BackupPlan {
-    host::BackupSettings settings = {};
-    host::Variables credentials = {};
+    agent::BackupSettings settings = {};
+    agent::Variables credentials = {};
     bool is_changed = false;
     bool is_other_store = false;  // than the one that D remembers
 };
@@ -48,16 +48,16 @@ struct BackupPlan {
 // Applies the change to what D remembers, takes the store's variables from this process, and
 // checks the result: its values, its keys by encrypting with them, and a new store by writing to
 // it. Changes nothing in D. `older`: the settings of a release that kept them in setup.json.
-Result<BackupPlan> plan_backup(const local::Layout& layout, const BackupChange& change,
+Result<BackupPlan> plan_backup(const machine::Layout& layout, const BackupChange& change,
                                const BackupChange& older = {});
-Result<void> save_backup(const local::Layout& layout, const BackupPlan& plan);
+Result<void> save_backup(const machine::Layout& layout, const BackupPlan& plan);
 
 // "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.
-std::string render(const BackupPlan& plan, const local::Layout& layout);
+std::string render(const BackupPlan& plan, const machine::Layout& layout);
 
 // If `place` is the store of D's backup and this process has no credentials of its own, gives it
 // the variables that D remembers. To be called before the process has threads.
-void use_remembered_variables(const local::Layout& layout, const std::string& place);
+void use_remembered_variables(const machine::Layout& layout, const std::string& place);
 
 // This process's environment as NAME=value, without what plan_backup() would remember.
 std::vector<std::string> environment_without_store_variables();
@@ -66,7 +66,7 @@ std::vector<std::string> environment_without_store_variables();
 // is created or destroyed.
 class ScopedVariables {
   public:
-    explicit ScopedVariables(const host::Variables& variables,
+    explicit ScopedVariables(const agent::Variables& variables,
                              const std::vector<std::string>& unset = {});
     ~ScopedVariables();
     ScopedVariables(const ScopedVariables&) = delete;

@@ -61,7 +61,7 @@ bool is_founded(const std::optional<ClusterRecord>& record) {
 }
 
 // An empty cluster must not form while replica 0 restores the snapshot.
-void await_cluster(Store& store) {
+void await_cluster(RecordStore& store) {
     while (!is_founded(await_record(store)))
         std::this_thread::sleep_for(look_again);  // no agent watches it yet
 }
@@ -74,7 +74,7 @@ bool others_hold_data(const std::optional<ClusterRecord>& record) {
 }
 
 // A replica that starts with an empty volume writes that to the record within seconds.
-bool others_keep_their_data(Store& store) {
+bool others_keep_their_data(RecordStore& store) {
     for (int seconds_left = 30; seconds_left > 0; --seconds_left) {
         if (!others_hold_data(await_record(store))) return false;
         std::this_thread::sleep_for(look_again);  // no agent watches it yet
@@ -84,10 +84,10 @@ bool others_keep_their_data(Store& store) {
 
 // A namespace that was deleted is installed again with the same values. A replica with data must
 // start without the API server and the store.
-Result<void> check_empty_beginning(const host::AgentConfig& agent, Store& store) {
+Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
-    const auto report = disk::examine({agent.places.volume});
+    const auto report = disk::examine({agent.paths.volume});
     if (!report || report->shape != DiskShape::empty || is_founded(await_record(store))) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
     return check_new_cluster_beside(backups, "to restore it, run " + upgrade + "store=" + backups +
@@ -97,7 +97,7 @@ Result<void> check_empty_beginning(const host::AgentConfig& agent, Store& store)
 
 }  // namespace
 
-std::optional<ClusterRecord> await_record(Store& store) {
+std::optional<ClusterRecord> await_record(RecordStore& store) {
     for (std::string last_printed;;) {
         auto record = store.record();
         if (record) return *record;
@@ -108,22 +108,24 @@ std::optional<ClusterRecord> await_record(Store& store) {
     }
 }
 
-RestorePlace place_in_pod(const host::AgentConfig& agent, const std::shared_ptr<Store>& store) {
+RestorePlace place_in_pod(const agent::AgentConfig& agent,
+                          const std::shared_ptr<RecordStore>& store) {
     RestorePlace place;
     place.store = store;
-    place.volume = {agent.places.volume};
-    place.mark = agent.places.volume / "restoring";
-    place.log = agent.places.etcd_log.parent_path() / "restore.log";
+    place.volume = {agent.paths.volume};
+    place.mark = agent.paths.volume / "restoring";
+    place.log = agent.paths.etcd_log.parent_path() / "restore.log";
     place.etcd = agent.etcd;
     place.etcd_version = agent.etcd_version;
-    place.pki = agent.places.pki;
+    place.pki = agent.paths.pki;
     place.own = agent.network.members.front();
     place.home = agent.home;
-    place.quota = host::quota_in_force(agent.extra_arguments);
+    place.quota = agent::quota_in_force(agent.extra_arguments);
     return place;
 }
 
-Result<void> begin_in_pod(const host::AgentConfig& agent, const std::shared_ptr<Store>& store) {
+Result<void> begin_in_pod(const agent::AgentConfig& agent,
+                          const std::shared_ptr<RecordStore>& store) {
     if (variable("QUORATE_BEGIN_FROM").empty()) return check_empty_beginning(agent, *store);
     if (agent.self != Ordinal{0}) {
         await_cluster(*store);

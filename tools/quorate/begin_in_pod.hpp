@@ -21,12 +21,14 @@ namespace quorate::cli {
 // Called before the agent starts. Replica 0 restores the snapshot if its volume is empty and, as
 // far as the record knows, no other replica holds data. The others wait until there is a cluster to
 // join. Refused: the snapshot cannot be used, or a person must say how the cluster is to begin.
-Result<void> begin_in_pod(const host::AgentConfig& agent, const std::shared_ptr<Store>& store);
+Result<void> begin_in_pod(const agent::AgentConfig& agent,
+                          const std::shared_ptr<RecordStore>& store);
 
 // Waits for the API server: without the record nothing can be decided.
-std::optional<ClusterRecord> await_record(Store& store);
+std::optional<ClusterRecord> await_record(RecordStore& store);
 
 // Of this pod's replica.
-RestorePlace place_in_pod(const host::AgentConfig& agent, const std::shared_ptr<Store>& store);
+RestorePlace place_in_pod(const agent::AgentConfig& agent,
+                          const std::shared_ptr<RecordStore>& store);
 
 }  // namespace quorate::cli

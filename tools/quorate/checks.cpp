@@ -38,13 +38,13 @@ bool holds_nothing(const fs::path& folder, int depth = 2) {
            });
 }
 
-bool is_made_for_a_replica(const local::Layout& layout, const fs::path& path) {
+bool is_made_for_a_replica(const machine::Layout& layout, const fs::path& path) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (path == layout.replica(Ordinal{i})) return holds_nothing(path);
     return false;
 }
 
-bool holds_volumes(const local::Layout& layout) {
+bool holds_volumes(const machine::Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (present(layout.replica(Ordinal{i}) / "identity")) return true;
     return false;
@@ -61,7 +61,7 @@ Result<void> check_replicas(std::int64_t replicas) {
 }
 
 Result<void> check_port_base(std::int64_t base) {
-    const std::int64_t span = 10 * (limits::replicas_max - 1) + local::ports_each - 1;
+    const std::int64_t span = 10 * (limits::replicas_max - 1) + machine::ports_each - 1;
     if (base < 1 || base + span > 65535)
         return refused("ports " + std::to_string(base) + " to " + std::to_string(base + span) +
                            " are needed; choose a base from 1 to " + std::to_string(65535 - span),
@@ -69,7 +69,7 @@ Result<void> check_port_base(std::int64_t base) {
     return {};
 }
 
-Result<void> check_directory(const local::Layout& layout, bool ports_are_named) {
+Result<void> check_directory(const machine::Layout& layout, bool ports_are_named) {
     const fs::path& dir = layout.root();
     std::error_code error;
     const fs::path there = existing(dir);
@@ -109,9 +109,9 @@ Result<void> check_directory(const local::Layout& layout, bool ports_are_named) 
 }
 
 Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims) {
-    const local::Ports ports = local::ports_of(setup.port_base, ordinal);
+    const machine::Ports ports = machine::ports_of(setup.port_base, ordinal);
     std::vector<std::uint16_t> needed{ports.client, ports.peer, ports.metrics};
-    if (setup.choices.peers_over == host::PeersOver::tcp) needed.push_back(ports.agent);
+    if (setup.choices.peers_over == agent::PeersOver::tcp) needed.push_back(ports.agent);
     for (const std::uint16_t port : needed) {
         const auto holder = claims != nullptr ? claims->claim(port) : holder_of_port(port);
         if (!holder) continue;
@@ -127,7 +127,7 @@ Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* cla
     return {};
 }
 
-Result<void> check_space(const local::Layout& layout, std::uint32_t replicas) {
+Result<void> check_space(const machine::Layout& layout, std::uint32_t replicas) {
     std::error_code error;
     std::uint64_t needed = 0;
     for (std::uint32_t i = 0; i < replicas; ++i)

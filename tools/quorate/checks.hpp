@@ -16,12 +16,12 @@ Result<void> check_port_base(std::int64_t base);
 
 // The directory does not exist, is empty, or has a cluster of quorate; and this user may write to
 // it. `ports_are_named`: on the command line, for volumes that do not record them.
-Result<void> check_directory(const local::Layout& layout, bool ports_are_named);
+Result<void> check_directory(const machine::Layout& layout, bool ports_are_named);
 
 // The ports of one replica are free. With `claims`, they are claimed too.
 Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims = nullptr);
 
 // The disk has room for the files that new replicas preallocate.
-Result<void> check_space(const local::Layout& layout, std::uint32_t replicas);
+Result<void> check_space(const machine::Layout& layout, std::uint32_t replicas);
 
 }  // namespace quorate::cli

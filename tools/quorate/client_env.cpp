@@ -23,7 +23,7 @@ std::string endpoints(bool tls, std::uint16_t port_base, std::uint32_t replicas)
     std::string all;
     for (std::uint32_t i = 0; i < replicas; ++i)
         all += (i == 0 ? "" : ",") + scheme(tls) +
-               std::to_string(local::ports_of(port_base, Ordinal{i}).client);
+               std::to_string(machine::ports_of(port_base, Ordinal{i}).client);
     return all;
 }
 
@@ -35,7 +35,7 @@ std::string quoted(const std::string& value) {
 }
 
 // nullopt: there is no such file, or another program wrote it.
-std::optional<Addresses> read_client_env(const local::Layout& layout) {
+std::optional<Addresses> read_client_env(const machine::Layout& layout) {
     const auto content = read_file(layout.client_env(), 64 << 10);
     if (!content || !*content) return std::nullopt;
     const std::string_view text = **content;
@@ -65,9 +65,9 @@ std::optional<Addresses> addresses_of(const std::vector<ListedMember>& members) 
         found.replicas = static_cast<std::uint32_t>(members.size());
         std::uint16_t port = 0;
         std::from_chars(url.data() + url.rfind(':') + 1, url.data() + url.size(), port);
-        const local::Ports from_zero = local::ports_of(0, name->ordinal);
+        const machine::Ports from_zero = machine::ports_of(0, name->ordinal);
         found.port_base = static_cast<std::uint16_t>(port - from_zero.peer);
-        const auto expected = host::members_on_one_machine(found.port_base, found.tls);
+        const auto expected = agent::members_on_one_machine(found.port_base, found.tls);
         if (expected[name->ordinal.value].peer_url == url) return found;
     }
     return std::nullopt;
@@ -75,7 +75,7 @@ std::optional<Addresses> addresses_of(const std::vector<ListedMember>& members) 
 
 }  // namespace
 
-Result<void> write_client_env(const local::Layout& layout, const Setup& setup,
+Result<void> write_client_env(const machine::Layout& layout, const Setup& setup,
                               std::uint32_t replicas) {
     if (replicas == 0) return {};
     std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
@@ -93,7 +93,7 @@ Result<void> write_client_env(const local::Layout& layout, const Setup& setup,
     return replace_file(layout.client_env(), text);
 }
 
-std::optional<Addresses> former_addresses(const local::Layout& layout) {
+std::optional<Addresses> former_addresses(const machine::Layout& layout) {
     if (auto env = read_client_env(layout)) return env;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (const auto report = disk::examine({layout.replica(Ordinal{i})}))

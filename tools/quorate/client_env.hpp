@@ -11,7 +11,7 @@
 namespace quorate::cli {
 
 // Changes nothing for 0 replicas: a paused cluster gets its former addresses back.
-Result<void> write_client_env(const local::Layout& layout, const Setup& setup,
+Result<void> write_client_env(const machine::Layout& layout, const Setup& setup,
                               std::uint32_t replicas);
 
 struct Addresses {
@@ -22,6 +22,6 @@ struct Addresses {
 
 // For an `up` when cluster/setup.json is lost, since members keep their ports for ever: from
 // client.env, or else from the databases of the volumes. nullopt: neither has them.
-std::optional<Addresses> former_addresses(const local::Layout& layout);
+std::optional<Addresses> former_addresses(const machine::Layout& layout);
 
 }  // namespace quorate::cli

@@ -31,7 +31,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path mark(const local::Layout& layout) { return layout.cluster() / "from-snapshot"; }
+fs::path mark(const machine::Layout& layout) { return layout.cluster() / "from-snapshot"; }
 
 // nullopt: the source is a store.
 std::optional<fs::path> file_of(const Source& source) {
@@ -408,9 +408,11 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
                    snapshot.origin.lineage, point->complete_at, losses,          point->ancestry};
 }
 
-bool is_half_begun(const local::Layout& layout) { return present(mark(layout)); }
+bool is_half_begun(const machine::Layout& layout) { return present(mark(layout)); }
 
-Result<void> note_beginning(const local::Layout& layout) { return replace_file(mark(layout), ""); }
+Result<void> note_beginning(const machine::Layout& layout) {
+    return replace_file(mark(layout), "");
+}
 
 Exit unusable(const Failure& failure) {
     const Exit exit = failure.kind == FailureKind::refused ? Exit::snapshot : Exit::failed;
@@ -439,30 +441,30 @@ Result<Bytes> check_source(const Source& source) {
     return Bytes{found->snapshot.db_size};
 }
 
-std::string command_to_begin_again(const local::Layout& layout, const std::string& store) {
+std::string command_to_begin_again(const machine::Layout& layout, const std::string& store) {
     const std::string dir = in_dir(layout);
     return "quorate down" + dir + " && quorate up --detach" + dir + " --from " + as_word(store);
 }
 
-Result<RestorePlace> place_on_one_machine(const local::Layout& layout, const Setup& setup) {
+Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup) {
     auto etcd = find_etcd(etcd_of(setup, Ordinal{0}).string());
     if (!etcd) return tl::unexpected(etcd.error());
-    const local::Seal seal =
-        setup.tls ? local::Seal(layout.pki(), [](const std::string&) {}) : local::Seal();
+    const machine::Seal seal =
+        setup.tls ? machine::Seal(layout.pki(), [](const std::string&) {}) : machine::Seal();
     RestorePlace place;
-    place.store = std::make_shared<local::FileStore>(layout, Ordinal{0}, seal);
+    place.store = std::make_shared<machine::FileStore>(layout, Ordinal{0}, seal);
     place.volume = {layout.replica(Ordinal{0})};
     place.mark = mark(layout);
     place.log = layout.log(Ordinal{0}) / "restore.log";
     place.etcd = etcd->path;
     place.etcd_version = etcd->version;
     if (setup.tls) place.pki = layout.pki();
-    place.own = host::members_on_one_machine(setup.port_base, setup.tls).front();
-    place.quota = host::quota_in_force(setup.choices.etcd_arguments);
+    place.own = agent::members_on_one_machine(setup.port_base, setup.tls).front();
+    place.quota = agent::quota_in_force(setup.choices.etcd_arguments);
     return place;
 }
 
-Result<void> check_volumes_are_empty(const local::Layout& layout) {
+Result<void> check_volumes_are_empty(const machine::Layout& layout) {
     // The others join the restored replica, and what they hold is set aside then.
     if (is_half_begun(layout)) return {};
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {

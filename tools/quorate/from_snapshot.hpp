@@ -32,9 +32,9 @@ Result<revisions::Moment> moment_of(const MomentArguments& arguments);
 
 // Whether the data of replica 0 was being replaced when the command ended. Then it may not be
 // complete.
-bool is_half_begun(const local::Layout& layout);
+bool is_half_begun(const machine::Layout& layout);
 // From now on until the data is in place.
-Result<void> note_beginning(const local::Layout& layout);
+Result<void> note_beginning(const machine::Layout& layout);
 
 // Prints why a snapshot was not used. Damage has a code of its own, so that a script can go on with
 // an older one.
@@ -53,11 +53,11 @@ Result<void> check_new_cluster_beside(const std::string& store, const std::strin
 Result<Bytes> check_source(const Source& source);
 
 // No replica of this directory holds data that the snapshot would replace. Refused: one does.
-Result<void> check_volumes_are_empty(const local::Layout& layout);
+Result<void> check_volumes_are_empty(const machine::Layout& layout);
 
 // What a person types when all volumes of a cluster are lost.
-std::string command_to_begin_again(const local::Layout& layout, const std::string& store);
+std::string command_to_begin_again(const machine::Layout& layout, const std::string& store);
 
-Result<RestorePlace> place_on_one_machine(const local::Layout& layout, const Setup& setup);
+Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup);
 
 }  // namespace quorate::cli

@@ -33,22 +33,22 @@ std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
 }  // namespace
 
 std::string default_dir() {
-    return is_pod(local::Layout(pod_run_dir)) ? pod_run_dir : "quorate-data";
+    return is_pod(machine::Layout(pod_run_dir)) ? pod_run_dir : "quorate-data";
 }
 
-bool is_pod(const local::Layout& layout) {
+bool is_pod(const machine::Layout& layout) {
     std::error_code error;
     return std::filesystem::exists(layout.pod(), error);
 }
 
-local::Layout home_at(const std::string& dir) {
+machine::Layout home_at(const std::string& dir) {
     std::error_code error;
     std::filesystem::path path = std::filesystem::absolute(dir, error).lexically_normal();
     if (!path.has_filename()) path = path.parent_path();  // "D/" is D
-    return local::Layout(path);
+    return machine::Layout(path);
 }
 
-std::string in_dir(const local::Layout& layout) {
+std::string in_dir(const machine::Layout& layout) {
     return " --dir " + as_word(layout.root().string());
 }
 
@@ -67,14 +67,14 @@ std::vector<std::string> whole_environment() {
     return all;
 }
 
-std::optional<pid_t> running_up(const local::Layout& layout) {
+std::optional<pid_t> running_up(const machine::Layout& layout) {
     if (!is_held(layout.up_lock())) return std::nullopt;
     const auto content = read_file(layout.up_lock());
     if (!content || !*content) return std::nullopt;
     return static_cast<pid_t>(std::strtol((*content)->c_str(), nullptr, 10));
 }
 
-Result<void> must_own(const local::Layout& layout) {
+Result<void> must_own(const machine::Layout& layout) {
     if (is_pod(layout)) return {};
     const std::string take_over =
         "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
@@ -100,7 +100,7 @@ Result<void> must_own(const local::Layout& layout) {
     return {};
 }
 
-Result<void> must_be_home(const local::Layout& layout) {
+Result<void> must_be_home(const machine::Layout& layout) {
     std::error_code error;
     if (::access(layout.setup().c_str(), R_OK) != 0 && errno == EACCES)
         if (auto owned = must_own(layout); !owned) return owned;
@@ -111,7 +111,7 @@ Result<void> must_be_home(const local::Layout& layout) {
     return {};
 }
 
-Result<pid_t> must_run(const local::Layout& layout) {
+Result<pid_t> must_run(const machine::Layout& layout) {
     if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
     const auto pid = running_up(layout);
     if (!pid)
@@ -120,7 +120,7 @@ Result<pid_t> must_run(const local::Layout& layout) {
     return *pid;
 }
 
-Result<void> must_not_be_in_a_pod(const local::Layout& layout, const std::string& instead) {
+Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
     if (is_pod(layout)) return refused("is in a pod; " + instead, layout.root());
     return {};
 }

@@ -14,7 +14,7 @@
 namespace quorate::cli {
 namespace {
 
-std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout& layout,
+std::optional<Interrupted> look_at(const RestorePlan& plan, const machine::Layout& layout,
                                    const std::string& dir) {
     Interrupted restore{"the restore of " + plan.name, "",
                         "quorate restore apply --token " + plan.token + dir, ""};
@@ -24,9 +24,9 @@ std::optional<Interrupted> look_at(const RestorePlan& plan, const local::Layout&
         restore.reached = "while replacing the data of replica 0";
         return restore;
     }
-    const auto desired = local::read_desired(layout.desired());
+    const auto desired = machine::read_desired(layout.desired());
     const bool is_paused = desired && *desired && (*desired)->replicas == 0 && plan.replicas != 0;
-    const auto record = local::read_record(layout.record());
+    const auto record = machine::read_record(layout.record());
     if (record && *record && (*record)->epoch > plan.epoch) {
         if (!is_paused) return std::nullopt;
         restore.reached = "after the data was restored but before the replicas were started";
@@ -54,7 +54,7 @@ Interrupted interrupted_migration(const MigrationState& state, const std::string
             "quorate migrate abort" + dir};
 }
 
-std::optional<Interrupted> find_interrupted(const local::Layout& layout) {
+std::optional<Interrupted> find_interrupted(const machine::Layout& layout) {
     const std::string dir = in_dir(layout);
     const auto migration = read_migration(layout);
     const bool migrates = migration && *migration && is_under_way(**migration);

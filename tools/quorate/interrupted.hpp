@@ -22,7 +22,7 @@ struct MigrationState;
 Interrupted interrupted_migration(const MigrationState& state, const std::string& dir);
 
 // nullopt: there is none, or its command still runs.
-std::optional<Interrupted> find_interrupted(const local::Layout& layout);
+std::optional<Interrupted> find_interrupted(const machine::Layout& layout);
 
 std::string render(const std::optional<Interrupted>& interrupted);
 nlohmann::json json_of(const std::optional<Interrupted>& interrupted);

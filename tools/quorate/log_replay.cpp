@@ -110,22 +110,22 @@ std::vector<std::string> requests_to_apply(std::vector<disk::LogEntry> entries,
 Result<bool> apply_in_private_etcd(const LogReplay& replay,
                                    const std::vector<std::string>& requests,
                                    const fs::path& snapshot) {
-    const auto tool = host::restore_tool(replay.etcd.path, replay.etcd.version);
+    const auto tool = agent::restore_tool(replay.etcd.path, replay.etcd.version);
     if (!tool) return unavailable(tool.error().what, tool.error().where);
     const Scratch data(replay.scratch / "data");
     const fs::path log = replay.scratch / "etcd.log";
     const fs::path wal = data / "member" / "wal";
-    const host::RestoredMember member{snapshot,  data.path(),          log,
-                                      "salvage", "http://127.0.0.1:1", "salvage"};
-    if (auto made = host::restore_snapshot(*tool, member, replay_deadline); !made)
+    const agent::RestoredMember member{snapshot,  data.path(),          log,
+                                       "salvage", "http://127.0.0.1:1", "salvage"};
+    if (auto made = agent::restore_snapshot(*tool, member, replay_deadline); !made)
         return tl::unexpected(made.error());
     const auto last = disk::commit_requests(wal, requests);
     if (!last) return tl::unexpected(last.error());
     // Without certificates every user of the machine could read the Secrets meanwhile.
     const fs::path keys = replay.scratch / "pki";
-    if (auto made = pki::ensure_pki(keys, host::names_on_one_machine); !made)
+    if (auto made = pki::ensure_pki(keys, agent::names_on_one_machine); !made)
         return tl::unexpected(made.error());
-    if (const auto ran = host::PrivateEtcd::start(
+    if (const auto ran = agent::PrivateEtcd::start(
             {replay.etcd.path, data.path(), log, member.name, keys, {"--quota-backend-bytes=-1"}},
             replay_deadline);
         !ran)

@@ -86,13 +86,13 @@ Json first_parked(const std::vector<Json>& answers, bool serving) {
 Diagnosis diagnosis_from(const Json& answer) {
     const Ordinal self{answer["self"]["ordinal"].get<std::uint32_t>()};
     const Json& view = answer["view"];
-    if (view.contains("diagnosis")) return host::diagnosis_in(view["diagnosis"], self);
+    if (view.contains("diagnosis")) return agent::diagnosis_in(view["diagnosis"], self);
     // An agent of an older release reports only why it is parked.
     const Json& parked = view["parked"];
     if (parked.is_null()) return {self};
     return {self,
             {{urgency(view) == 0 ? Topic::quorum : Topic::parked,
-              host::finding_in(parked).replica,
+              agent::finding_in(parked).replica,
               {},
               parked.value("reason", ""),
               "waits for a person",
@@ -123,7 +123,7 @@ std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
             const auto at = std::find_if(findings.begin(), findings.end(), [](const Finding& one) {
                 return one.topic > Topic::replica;
             });
-            findings.insert(at, host::finding_in(cause))->replica = self;
+            findings.insert(at, agent::finding_in(cause))->replica = self;
         }
     }
     return findings;
@@ -163,7 +163,7 @@ void add_blocked_writes(std::vector<Finding>& findings, const Json& members) {
 Json problems_json(const std::vector<Finding>& findings) {
     Json problems = Json::array();
     for (const Finding& one : findings)
-        problems.push_back(host::finding_json(one));
+        problems.push_back(agent::finding_json(one));
     return problems;
 }
 
@@ -176,7 +176,7 @@ void reconsider_rebuild(Json& parked, const std::vector<Finding>& findings) {
         if ((one.topic == Topic::outage || one.topic == Topic::quorum) &&
             (offers || Json(one.command) == recover))
             parked.update({{"reason", one.what},
-                           {"next_step", host::next_step_of(one, {})},
+                           {"next_step", agent::next_step_of(one, {})},
                            {"command", one.command}});
 }
 

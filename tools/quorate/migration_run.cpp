@@ -30,7 +30,7 @@ volatile std::sig_atomic_t migration_is_interrupted = 0;
 
 class RealMigration final : MigrationPorts {
   public:
-    RealMigration(const local::Layout& layout, MigrationState& state, migration::Source& source,
+    RealMigration(const machine::Layout& layout, MigrationState& state, migration::Source& source,
                   Span timeout)
         : layout_(layout), state_(state), source_(source), timeout_(timeout) {}
 
@@ -226,7 +226,7 @@ class RealMigration final : MigrationPorts {
         return {TaskOutcome::done, state_.revision, took};
     }
 
-    const local::Layout& layout_;
+    const machine::Layout& layout_;
     MigrationState& state_;
     migration::Source& source_;
     Span timeout_;
@@ -239,7 +239,7 @@ class RealMigration final : MigrationPorts {
 
 }  // namespace
 
-Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
+Exit run_migration_command(const machine::Layout& layout, MigrationState& state, bool aborts,
                            migration::Source& source, Span timeout, const std::string& then) {
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, [](int) { migration_is_interrupted = 1; });
@@ -263,7 +263,8 @@ Exit run_then(const std::string& command) {
             "; start the control plane with its new store now, or retry with a different --then");
 }
 
-Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state) {
+Result<void> must_have_no_client_writes(const machine::Layout& layout,
+                                        const MigrationState& state) {
     if (state.phase != MigrationPhase::following && state.phase != MigrationPhase::closing)
         return {};
     const auto member = leading_member(layout, cluster_status(layout));
@@ -282,12 +283,12 @@ Result<void> must_have_no_client_writes(const local::Layout& layout, const Migra
         layout.root());
 }
 
-void erase_unused_revision_key(const local::Layout& layout) {
+void erase_unused_revision_key(const machine::Layout& layout) {
     if (const auto member = leading_member(layout, cluster_status(layout)))
         static_cast<void>(member->client->erase(migration::unused_revision_key, ask_deadline));
 }
 
-Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status) {
+Result<ServingMember> empty_cluster(const machine::Layout& layout, const nlohmann::json& status) {
     auto member = serving_member(layout, status);
     if (!member) return member;
     const auto keys = member->client->keys("", seconds(30));

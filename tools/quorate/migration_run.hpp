@@ -12,20 +12,20 @@ namespace quorate::cli {
 
 // Prints its decisions and failures. SIGTERM and SIGINT end it after the current task, with the
 // source open. `timeout`: of each wait for the cluster.
-Exit run_migration_command(const local::Layout& layout, MigrationState& state, bool aborts,
+Exit run_migration_command(const machine::Layout& layout, MigrationState& state, bool aborts,
                            migration::Source& source, Span timeout, const std::string& then);
 
 // Runs the shell command that starts the control plane with its new etcd; empty: none.
 Exit run_then(const std::string& command);
 
 // A member that serves. Refused: the cluster holds keys, which a migration would replace.
-Result<ServingMember> empty_cluster(const local::Layout& layout, const nlohmann::json& status);
+Result<ServingMember> empty_cluster(const machine::Layout& layout, const nlohmann::json& status);
 
 // Refused: the new cluster of an interrupted migration is in use, for example by an API server that
 // restarted with its new configuration.
-Result<void> must_have_no_client_writes(const local::Layout& layout, const MigrationState& state);
+Result<void> must_have_no_client_writes(const machine::Layout& layout, const MigrationState& state);
 
 // For a migration that was killed right after it was done.
-void erase_unused_revision_key(const local::Layout& layout);
+void erase_unused_revision_key(const machine::Layout& layout);
 
 }  // namespace quorate::cli

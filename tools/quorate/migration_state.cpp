@@ -9,7 +9,7 @@
 namespace quorate::cli {
 namespace {
 
-std::filesystem::path file_in(const local::Layout& layout) {
+std::filesystem::path file_in(const machine::Layout& layout) {
     return layout.cluster() / "migration.json";
 }
 
@@ -60,7 +60,7 @@ bool is_under_way(const MigrationState& state) {
            is_switching(state);
 }
 
-Result<std::optional<MigrationState>> read_migration(const local::Layout& layout) {
+Result<std::optional<MigrationState>> read_migration(const machine::Layout& layout) {
     const auto text = read_file(file_in(layout));
     if (!text) return tl::unexpected(text.error());
     if (!*text) return std::optional<MigrationState>();
@@ -83,7 +83,7 @@ Result<std::optional<MigrationState>> read_migration(const local::Layout& layout
     }
 }
 
-Result<void> write_migration(const local::Layout& layout, const MigrationState& state) {
+Result<void> write_migration(const machine::Layout& layout, const MigrationState& state) {
     auto commands = nlohmann::json::array();
     for (const MigrationCommand& command : state.commands)
         commands.push_back(write_command(command));

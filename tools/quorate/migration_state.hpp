@@ -47,7 +47,7 @@ bool is_switching(const MigrationState& state);
 bool is_under_way(const MigrationState& state);
 
 // nullopt: there is none.
-Result<std::optional<MigrationState>> read_migration(const local::Layout& layout);
-Result<void> write_migration(const local::Layout& layout, const MigrationState& state);
+Result<std::optional<MigrationState>> read_migration(const machine::Layout& layout);
+Result<void> write_migration(const machine::Layout& layout, const MigrationState& state);
 
 }  // namespace quorate::cli

@@ -169,11 +169,11 @@ Exit fail_while_terminating(const std::string& name) {
                     "again when it is gone (kubectl describe namespace shows what it waits for)");
 }
 
-fs::path selection_file(const local::Layout& layout) {
+fs::path selection_file(const machine::Layout& layout) {
     return layout.cluster() / "restore-selection.json";
 }
 
-Result<void> write_selection(const local::Layout& layout,
+Result<void> write_selection(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments) {
     const nlohmann::json json = {
         {selection_option(arguments.selection->kind), arguments.selection->name},
@@ -181,7 +181,7 @@ Result<void> write_selection(const local::Layout& layout,
     return replace_file(selection_file(layout), json_lines(json) + "\n");
 }
 
-Result<PartialRestoreArguments> read_selection(const local::Layout& layout) {
+Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
     const auto text = read_file(selection_file(layout));
     if (!text) return tl::unexpected(text.error());
     nlohmann::json json = json_in(text->value_or(""));
@@ -335,8 +335,9 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
             {"token", plan.token.empty() ? json() : json(plan.token)}};
 }
 
-Exit plan_partial_restore_in(const local::Layout& layout, const PartialRestoreArguments& arguments,
-                             const Source& source, const ServingMember& member, bool as_json) {
+Exit plan_partial_restore_in(const machine::Layout& layout,
+                             const PartialRestoreArguments& arguments, const Source& source,
+                             const ServingMember& member, bool as_json) {
     // The plan of a whole restore that was interrupted is needed to finish or abort it.
     if (const auto earlier = read_restore_plan(layout); earlier && earlier->epoch != Epoch{})
         return fail(Exit::refused,
@@ -366,7 +367,7 @@ bool is_partial_restore(const RestorePlan& plan) {
     return revision_in_token(plan.token) != Revision{};
 }
 
-Exit apply_partial_restore_in(const local::Layout& layout, const RestorePlan& plan) {
+Exit apply_partial_restore_in(const machine::Layout& layout, const RestorePlan& plan) {
     const auto arguments = read_selection(layout);
     if (!arguments) return fail(Exit::usage, arguments.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());

@@ -55,9 +55,10 @@ std::string render(const PartialRestorePreview& preview, const std::string& appl
 nlohmann::json json_of(const PartialRestorePreview& preview);
 
 // On a machine, where `apply` is given only the token: the plan is kept in the cluster's directory.
-Exit plan_partial_restore_in(const local::Layout& layout, const PartialRestoreArguments& arguments,
-                             const Source& source, const ServingMember& member, bool as_json);
+Exit plan_partial_restore_in(const machine::Layout& layout,
+                             const PartialRestoreArguments& arguments, const Source& source,
+                             const ServingMember& member, bool as_json);
 bool is_partial_restore(const RestorePlan& plan);
-Exit apply_partial_restore_in(const local::Layout& layout, const RestorePlan& plan);
+Exit apply_partial_restore_in(const machine::Layout& layout, const RestorePlan& plan);
 
 }  // namespace quorate::cli

@@ -60,8 +60,8 @@ void prepare_for_signals() {
 // The environment of the control plane: how it reaches etcd, and what it may know of this pod. It
 // gets none of the other variables.
 std::vector<std::string> environment_of(const vcluster::Config& configured,
-                                        const host::AgentConfig& agent) {
-    const std::filesystem::path& pki = agent.places.pki;
+                                        const agent::AgentConfig& agent) {
+    const std::filesystem::path& pki = agent.paths.pki;
     std::vector<std::string> environment{"QUORATE_ETCD_ENDPOINT=" + agent.network.own_client_url,
                                          "QUORATE_ETCD_CA=" + (pki / "ca.crt").string(),
                                          "QUORATE_ETCD_CERT=" + (pki / "client.crt").string(),
@@ -85,7 +85,7 @@ std::vector<std::string> environment_of(const vcluster::Config& configured,
 }
 
 // nullopt: none is wanted. The environment is added later.
-Result<std::optional<host::SideProgramSpec>> control_plane_of(
+Result<std::optional<agent::SideProgramSpec>> control_plane_of(
     const vcluster::Config& configured, const std::filesystem::path& file,
     const std::vector<std::string>& given) {
     if (!given.empty() && !configured.control_plane.empty())
@@ -93,10 +93,10 @@ Result<std::optional<host::SideProgramSpec>> control_plane_of(
             "quorate.controlPlane.command: a command is also given after --; remove one of the two",
             file);
     const std::vector<std::string>& command = given.empty() ? configured.control_plane : given;
-    if (command.empty()) return std::optional<host::SideProgramSpec>();
+    if (command.empty()) return std::optional<agent::SideProgramSpec>();
     const auto program = program_in_image(command.front());
     if (!program) return tl::unexpected(program.error());
-    host::SideProgramSpec spec;
+    agent::SideProgramSpec spec;
     spec.program = *program;
     spec.arguments.assign(command.begin() + 1, command.end());
     spec.grace = configured.choices.control_plane_grace;
@@ -154,7 +154,7 @@ std::vector<std::string> certificate_names(const Pod& pod) {
 // `in_vain`: nothing can be started, whatever the API server answers; then this does not wait for
 // it.
 Result<void> certificates(const kube::Client& client, const Pod& pod,
-                          const host::CertificatesSpec& wanted,
+                          const agent::CertificatesSpec& wanted,
                           const std::function<bool()>& in_vain) {
     std::string last_printed;
     for (;;) {
@@ -197,7 +197,7 @@ Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& config
 
 // Running agents write a deleted Secret again, since a replica with an empty volume waits for it.
 void keep_secret(std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                 const std::filesystem::path& dir, host::CertificatesSpec& certificates) {
+                 const std::filesystem::path& dir, agent::CertificatesSpec& certificates) {
     certificates.period = minutes(1);
     certificates.renew = [client = std::move(client), names, dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
@@ -212,7 +212,7 @@ void keep_secret(std::shared_ptr<const kube::Client> client, const kube::Names& 
 // `list` has the names of quorate.clients. The kubelet updates it, so a new client needs no
 // restart.
 void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                         const std::filesystem::path& list, host::CertificatesSpec& certificates) {
+                         const std::filesystem::path& list, agent::CertificatesSpec& certificates) {
     certificates.renew = [client = std::move(client), names, list, dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
         Result<void> result = renew();
@@ -254,28 +254,29 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     if (!made) return fail(Exit::usage, made.error());
     const std::shared_ptr<const kube::Client> client = std::move(*made);
 
-    const local::Layout run(pod_run_dir);
+    const machine::Layout run(pod_run_dir);
     std::error_code error;
     std::filesystem::create_directories(run.cluster(), error);
     const std::string name = pod->names.statefulset + "-" + std::to_string(pod->self.value);
     if (auto noted = replace_file(run.pod(), name + "\n"); !noted)
         return fail(Exit::failed, noted.error());
 
-    host::AgentConfig config;
+    agent::AgentConfig config;
     config.release = release();
     config.self = pod->self;
     config.home = pod->names.space + "/" + pod->names.statefulset;
-    config.places = host::places_in_pod(pod_data_dir, run, config.self);
-    config.network = host::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
+    config.paths = agent::paths_in_pod(pod_data_dir, run, config.self);
+    config.network =
+        agent::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
     config.policy = configured->choices.policy;
     config.snapshot_count = configured->choices.snapshot_count;
     config.extra_arguments = configured->choices.etcd_arguments;
     config.journal_bytes_max = configured->choices.journal_bytes_max.value;
     config.desired_wait = configured->choices.desired_wait;
-    if (const auto size = host::size_of_volume(pod_data_dir)) {
+    if (const auto size = agent::size_of_volume(pod_data_dir)) {
         const auto claim = kube::parse_quantity(variable("QUORATE_VOLUME_SIZE", "").value_or(""));
-        host::QuotaChoice quota =
-            host::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
+        agent::QuotaChoice quota =
+            agent::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
         if (!quota.warning.empty()) warn(quota.warning);
         config.extra_arguments.insert(config.extra_arguments.end(), quota.arguments.begin(),
                                       quota.arguments.end());
@@ -285,11 +286,11 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         config.control_plane->environment = environment_of(*configured, config);
     config.backup = backup_in_pod(config_file.parent_path(), client, pod->names, name);
     config.certificates =
-        host::certificates_of(config.places.pki, certificate_names(*pod), config.self);
-    keep_secret(client, pod->names, config.places.pki, *config.certificates);
+        agent::certificates_of(config.paths.pki, certificate_names(*pod), config.self);
+    keep_secret(client, pod->names, config.paths.pki, *config.certificates);
     auto store = std::make_shared<kube::ObjectStore>(
         client, pod->names, pod->self, seconds(2),
-        local::Seal(config.places.pki, [](const std::string& line) { warn(line); }));
+        machine::Seal(config.paths.pki, [](const std::string& line) { warn(line); }));
     const auto watch = [client, store, names = pod->names](Loop& loop) {
         return std::make_unique<kube::ObjectWatch>(loop, client, names, store);
     };
@@ -302,9 +303,9 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         conditions =
             with_migrated(std::make_shared<kube::PodConditions>(
                               client, kube::PodConditions::Pod{pod->names.space, name, uid}),
-                          {config.places.volume});
+                          {config.paths.volume});
     // Runs both at once, since they wait for different things: the API, the disk, a program.
-    const auto prepare = [&](host::AgentConfig& agent) {
+    const auto prepare = [&](agent::AgentConfig& agent) {
         const auto asked = std::async(std::launch::async, find_etcd, configured->etcd).share();
         const auto ready = certificates(*client, *pod, *agent.certificates, [&asked] {
             return asked.wait_for(std::chrono::seconds(0)) == std::future_status::ready &&
@@ -332,15 +333,15 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
             return static_cast<int>(fail(Exit::snapshot, done.error()));
         const auto migrated = agent.self == Ordinal{0}
                                   ? migrate_in_pod(place_in_pod(agent, store), *deployed, *events)
-                                  : check_migrated({agent.places.volume}, *deployed);
+                                  : check_migrated({agent.paths.volume}, *deployed);
         if (!migrated) return static_cast<int>(fail(Exit::snapshot, migrated.error()));
         const auto begin = [&] { return begin_in_pod(agent, store); };
         if (auto begun = with_begin_variables(*agent.backup, begin); !begun)
             return static_cast<int>(fail(Exit::snapshot, begun.error()));
         return static_cast<int>(Exit::ok);
     };
-    return static_cast<Exit>(
-        host::run_agent(std::move(config), {store, watch, events, std::move(conditions)}, prepare));
+    return static_cast<Exit>(agent::run_agent(
+        std::move(config), {store, watch, events, std::move(conditions)}, prepare));
 }
 
 }  // namespace

@@ -10,19 +10,19 @@
 
 namespace quorate::cli {
 
-Result<void> set_replicas(const local::Layout& layout, std::uint32_t replicas) {
-    const auto desired = local::read_desired(layout.desired());
+Result<void> set_replicas(const machine::Layout& layout, std::uint32_t replicas) {
+    const auto desired = machine::read_desired(layout.desired());
     if (!desired) return tl::unexpected(desired.error());
     Desired next = desired->value_or(Desired{});
     next.replicas = replicas;
-    return local::write_desired(layout.desired(), next);
+    return machine::write_desired(layout.desired(), next);
 }
 
 namespace {
 
 // Returns the number of replicas that the cluster had before.
-Result<std::uint32_t> pause(const local::Layout& layout, const Replacement& replacement) {
-    const auto desired = local::read_desired(layout.desired());
+Result<std::uint32_t> pause(const machine::Layout& layout, const Replacement& replacement) {
+    const auto desired = machine::read_desired(layout.desired());
     if (!desired) return tl::unexpected(desired.error());
     std::uint32_t replicas = replacement.replicas;
     if (*desired && (*desired)->replicas != 0) replicas = (*desired)->replicas;
@@ -33,7 +33,7 @@ Result<std::uint32_t> pause(const local::Layout& layout, const Replacement& repl
 
 }  // namespace
 
-Exit replace_content(const local::Layout& layout, RestoredVolume& volume,
+Exit replace_content(const machine::Layout& layout, RestoredVolume& volume,
                      const Replacement& replacement) {
     const bool runs = running_up(layout).has_value();
     std::cout << "pausing the cluster" << std::endl;

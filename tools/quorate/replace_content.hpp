@@ -24,10 +24,10 @@ struct Replacement {
 };
 
 // Afterwards all replicas serve the new content; a cluster that did not run still does not.
-Exit replace_content(const local::Layout& layout, RestoredVolume& volume,
+Exit replace_content(const machine::Layout& layout, RestoredVolume& volume,
                      const Replacement& replacement);
 
 // Starts as many, or stops all with 0. No member is removed or added by this alone.
-Result<void> set_replicas(const local::Layout& layout, std::uint32_t replicas);
+Result<void> set_replicas(const machine::Layout& layout, std::uint32_t replicas);
 
 }  // namespace quorate::cli

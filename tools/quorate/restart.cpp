@@ -23,20 +23,20 @@ constexpr int failed_starts_max = 5;
 // An etcd that rejects its data or its arguments exits sooner.
 constexpr Span has_started_after = seconds(5);
 
-pid_t agent_of(const local::Layout& layout, Ordinal ordinal) {
+pid_t agent_of(const machine::Layout& layout, Ordinal ordinal) {
     const auto agent = process::read_pid_file(layout.agent_pid(ordinal));
     return agent && process::identify(agent->pid) == *agent ? agent->pid : 0;
 }
 
 // What this agent says of itself; null while it does not answer.
-nlohmann::json answer_of(const local::Layout& layout, Ordinal ordinal) {
+nlohmann::json answer_of(const machine::Layout& layout, Ordinal ordinal) {
     for (nlohmann::json& answer : ask_status(layout))
         if (answer["self"]["ordinal"] == ordinal.value) return std::move(answer);
     return nullptr;
 }
 
 // The state of the agent that was started after `before`.
-Outcome look(const local::Layout& layout, Ordinal ordinal, pid_t before) {
+Outcome look(const machine::Layout& layout, Ordinal ordinal, pid_t before) {
     const pid_t now = agent_of(layout, ordinal);
     if (now == 0 || now == before) return {};
     const nlohmann::json answer = answer_of(layout, ordinal);
@@ -60,7 +60,7 @@ bool some_serves(const nlohmann::json& status) {
 // Without a quorum, a good etcd does not serve either. It only keeps running.
 class WaitForQuorum {
   public:
-    explicit WaitForQuorum(const local::Layout& layout) : layout_(layout) {}
+    explicit WaitForQuorum(const machine::Layout& layout) : layout_(layout) {}
 
     bool is_all_that_remains(Ordinal ordinal, pid_t agent_before) {
         const nlohmann::json status = cluster_status(layout_);
@@ -75,14 +75,14 @@ class WaitForQuorum {
     }
 
   private:
-    const local::Layout& layout_;
+    const machine::Layout& layout_;
     nlohmann::json etcd_;  // its pid
     Instant since_;        // since boot
 };
 
 }  // namespace
 
-Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout) {
+Exit await_safe_restart(const machine::Layout& layout, std::uint32_t replicas, Span timeout) {
     const Instant asked = clock::wall();
     const Awaited steady{"steady", replicas};
     if (const Exit came = await(layout, steady, timeout); came != Exit::ok) return came;
@@ -97,13 +97,13 @@ Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Spa
         else
             return fail(Exit::timed_out,
                         "replica " + std::to_string(replica) +
-                            " did not pass a health check within " + host::to_text(timeout) +
+                            " did not pass a health check within " + agent::to_text(timeout) +
                             ", so it is not safe to restart a member; see quorate status");
     }
     return await(layout, steady, timeout);
 }
 
-Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
+Exit await_safe_restart_of(const machine::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
                            Span timeout) {
     // Where authentication denies the agents, members serve although none is ready.
     const auto serves = [&](const nlohmann::json& member) {
@@ -124,7 +124,7 @@ Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, 
     }
 }
 
-Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout, Until until) {
+Outcome restart(const machine::Layout& layout, Ordinal ordinal, Span timeout, Until until) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(timeout.us);
     const pid_t before = agent_of(layout, ordinal);
     std::optional<WaitForQuorum> waiting;
@@ -136,7 +136,7 @@ Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout, Unti
         if (waiting && waiting->is_all_that_remains(ordinal, before))
             return {Came::awaits_quorum, "its etcd is running, but the cluster has no quorum"};
         if (std::chrono::steady_clock::now() >= deadline)
-            return {Came::not_yet, "it is still not serving after " + host::to_text(timeout) +
+            return {Came::not_yet, "it is still not serving after " + agent::to_text(timeout) +
                                        "; see quorate status and " +
                                        layout.etcd_log(ordinal).string()};
         std::this_thread::sleep_for(look_period);  // agents answer questions, and send no events

@@ -17,11 +17,11 @@ struct Outcome {
 
 // Waits until the cluster is steady and every replica has passed a health check that began after
 // this call: a disk that has just begun to hang still looks steady. Prints why if that fails.
-Exit await_safe_restart(const local::Layout& layout, std::uint32_t replicas, Span timeout);
+Exit await_safe_restart(const machine::Layout& layout, std::uint32_t replicas, Span timeout);
 
 // The same for one replica. One that is not ready may be restarted at once, to repair it, unless
 // the quorum depends on its etcd.
-Exit await_safe_restart_of(const local::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
+Exit await_safe_restart_of(const machine::Layout& layout, std::uint32_t replicas, Ordinal ordinal,
                            Span timeout);
 
 // What ends the wait for a restarted replica. `it_runs` also accepts Came::awaits_quorum: no member
@@ -30,7 +30,7 @@ enum class Until { it_serves, it_runs };
 
 // Stops the agent, which moves leadership to another member and stops its etcd. `up` starts the
 // agent again, which then reads its settings again.
-Outcome restart(const local::Layout& layout, Ordinal ordinal, Span timeout,
+Outcome restart(const machine::Layout& layout, Ordinal ordinal, Span timeout,
                 Until until = Until::it_serves);
 
 }  // namespace quorate::cli

@@ -11,7 +11,7 @@
 namespace quorate::cli {
 namespace {
 
-std::filesystem::path file_in(const local::Layout& layout) {
+std::filesystem::path file_in(const machine::Layout& layout) {
     return layout.cluster() / "restore.json";
 }
 
@@ -25,7 +25,7 @@ std::string token_of(const RestorePlan& plan, const std::string& lineage, std::u
     return hex_of(hash.finish()).substr(0, 12);
 }
 
-Result<RestorePlan> read_restore_plan(const local::Layout& layout) {
+Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
     const auto text = read_file(file_in(layout));
     if (!text) return tl::unexpected(text.error());
     if (!*text)
@@ -54,7 +54,7 @@ Result<RestorePlan> read_restore_plan(const local::Layout& layout) {
     }
 }
 
-Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& plan) {
+Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan& plan) {
     const nlohmann::json json = {{"source", plan.source.place},
                                  {"snapshot", plan.source.name},
                                  {"identity", plan.source.private_key},
@@ -70,13 +70,13 @@ Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& 
     return replace_file(file_in(layout), json_lines(json) + "\n");
 }
 
-void forget_restore_plan(const local::Layout& layout) {
+void forget_restore_plan(const machine::Layout& layout) {
     std::error_code ignored;  // its token is void by now
     std::filesystem::remove(file_in(layout), ignored);
     std::filesystem::remove(salvaged_snapshot(layout), ignored);
 }
 
-std::filesystem::path salvaged_snapshot(const local::Layout& layout) {
+std::filesystem::path salvaged_snapshot(const machine::Layout& layout) {
     return layout.cluster() / "salvaged.db";
 }
 

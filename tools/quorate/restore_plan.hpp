@@ -24,15 +24,15 @@ struct RestorePlan {
 std::string token_of(const RestorePlan& plan, const std::string& lineage, std::uint64_t epoch);
 
 // Refused: there is none.
-Result<RestorePlan> read_restore_plan(const local::Layout& layout);
-Result<void> write_restore_plan(const local::Layout& layout, const RestorePlan& plan);
-void forget_restore_plan(const local::Layout& layout);  // and the salvaged snapshot
+Result<RestorePlan> read_restore_plan(const machine::Layout& layout);
+Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan& plan);
+void forget_restore_plan(const machine::Layout& layout);  // and the salvaged snapshot
 
 // The snapshot that `quorate recover apply` has made, until it is restored.
-std::filesystem::path salvaged_snapshot(const local::Layout& layout);
+std::filesystem::path salvaged_snapshot(const machine::Layout& layout);
 
 // `quorate restore apply`. `timeout`: a duration, for each step. Prints progress and errors.
-Exit apply_restore_plan(const local::Layout& layout, const std::string& token,
+Exit apply_restore_plan(const machine::Layout& layout, const std::string& token,
                         const Consent& give_up, const std::string& timeout);
 
 }  // namespace quorate::cli

@@ -74,7 +74,7 @@ std::int64_t revision_jump() {
     return 1'000'000 + std::max<std::int64_t>(seconds_since, 0) * writes_a_second;
 }
 
-Failure advised(Failure failure, const disk::Volume& volume) {
+Failure with_advice(Failure failure, const disk::Volume& volume) {
     const auto kept = disk::kept_data(volume);
     if (is_full_disk(failure) && kept && !kept->empty())
         failure.what += ", for example by deleting set-aside data; see quorate set-aside list";
@@ -108,7 +108,7 @@ struct RestoredVolume::Parts {
     }
 
     // What the restored cluster must not share with the former one is in the record.
-    host::RestoredMember member_from(const fs::path& file) {
+    agent::RestoredMember member_from(const fs::path& file) {
         record = next_record();
         return {
             file, work() / "restored", place.log, place.own.name, place.own.peer_url, record.token,
@@ -136,10 +136,10 @@ struct RestoredVolume::Parts {
 
     // Of a store that begins after all revisions that clients may have seen.
     Result<void> make_later_data(Revision served, const std::vector<Fork>& ancestry) {
-        const auto tool = host::restore_tool(place.etcd, place.etcd_version);
+        const auto tool = agent::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
-        const host::RestoredMember member = member_from(without_keys());
-        return host::restore_compacted(
+        const agent::RestoredMember member = member_from(without_keys());
+        return agent::restore_compacted(
             *tool, member,
             {snapshot(), served, revision_jump(), changes(),
              revisions::ancestry_record(record.lineage, record.epoch, ancestry)},
@@ -147,9 +147,9 @@ struct RestoredVolume::Parts {
     }
 
     Result<void> make_same_data() {
-        const auto tool = host::restore_tool(place.etcd, place.etcd_version);
+        const auto tool = agent::restore_tool(place.etcd, place.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
-        return host::restore_by_moving(*tool, member_from(without_keys()), snapshot(), deadline);
+        return agent::restore_by_moving(*tool, member_from(without_keys()), snapshot(), deadline);
     }
 
     // With a new nonce: the volume may have been one that the cluster no longer used, and if it is
@@ -218,15 +218,16 @@ RestoredVolume::~RestoredVolume() {
 
 Result<std::string> RestoredVolume::prepare(const Source& source, Revision served) {
     const disk::Volume& volume = parts_->place.volume;
-    if (auto begun = parts_->begin(); !begun) return tl::unexpected(advised(begun.error(), volume));
+    if (auto begun = parts_->begin(); !begun)
+        return tl::unexpected(with_advice(begun.error(), volume));
     auto fetched = fetch(source_at(parts_->place, source), parts_->snapshot(), parts_->changes());
-    if (!fetched) return tl::unexpected(advised(fetched.error(), volume));
+    if (!fetched) return tl::unexpected(with_advice(fetched.error(), volume));
     if (auto agreed = parts_->agree(fetched->losses, source.give_up, source.place); !agreed)
         return tl::unexpected(agreed.error());
     if (auto fits = check_size(parts_->place, parts_->snapshot()); !fits)
-        return tl::unexpected(advised(fits.error(), volume));
+        return tl::unexpected(with_advice(fits.error(), volume));
     if (auto made = parts_->make_later_data(served, fetched->ancestry); !made)
-        return tl::unexpected(advised(made.error(), volume));
+        return tl::unexpected(with_advice(made.error(), volume));
     parts_->delete_sources();
     return std::move(fetched->title);
 }

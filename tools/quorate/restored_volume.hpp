@@ -59,7 +59,7 @@ Result<Fetched> fetch(const Source& source, const std::filesystem::path& to,
 
 // Of replica 0.
 struct RestorePlace {
-    std::shared_ptr<Store> store;
+    std::shared_ptr<RecordStore> store;
     disk::Volume volume;
     std::filesystem::path mark;  // exists while the data is being replaced
     std::filesystem::path log;
@@ -87,7 +87,7 @@ std::string admission_in_words();
 std::int64_t revision_jump();
 
 // Names what can be deleted on a full volume.
-Failure advised(Failure failure, const disk::Volume& volume);
+Failure with_advice(Failure failure, const disk::Volume& volume);
 
 // Refused, or unavailable for a full disk: etcd could not go on with this plain snapshot. If it is
 // larger than the quota, it is compacted first, as for a restore.

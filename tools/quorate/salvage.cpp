@@ -39,7 +39,7 @@ using Json = nlohmann::json;
 
 constexpr Span read_in_pod_deadline = hours(1);  // copies each database several times
 
-Result<Setup> setup_in(const local::Layout& layout) {
+Result<Setup> setup_in(const machine::Layout& layout) {
     const auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup) return refused("is missing; run quorate up", layout.setup());
@@ -244,7 +244,7 @@ Result<void> consent_to(const SalvagePlan& plan, const RankedSource& chosen,
 }
 
 // From here on it is a restore, whose plan and snapshot outlive this command.
-Result<void> write_as_restore_plan(const local::Layout& layout, RestorePlan plan) {
+Result<void> write_as_restore_plan(const machine::Layout& layout, RestorePlan plan) {
     const auto sha256 = revisions::read_trailer(plan.source.place);
     if (!sha256) return tl::unexpected(sha256.error());
     if (auto moved = move_durably(plan.source.place, salvaged_snapshot(layout)); !moved)
@@ -256,9 +256,9 @@ Result<void> write_as_restore_plan(const local::Layout& layout, RestorePlan plan
 
 // Once the cluster is paused, the volumes may no longer be what the token was made from. Before
 // that, they are read again: the cluster may have served since.
-bool was_interrupted(const local::Layout& layout, const std::string& token) {
+bool was_interrupted(const machine::Layout& layout, const std::string& token) {
     const auto plan = read_restore_plan(layout);
-    const auto desired = local::read_desired(layout.desired());
+    const auto desired = machine::read_desired(layout.desired());
     const bool is_paused = desired && *desired && (*desired)->replicas == 0;
     return plan && plan->token == token && plan->replicas != 0 &&
            (is_paused || is_half_begun(layout));
@@ -347,7 +347,7 @@ Exit print_salvage_plan(Target& target, const SalvageArguments& arguments) {
 Exit apply_salvage(const SalvageArguments& arguments) {
     if (!duration_of("--wait", arguments.wait)) return Exit::usage;
     const bool is_local = arguments.reach == Reach::locally;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const auto restore_here = [&] {
         return apply_restore_plan(layout, arguments.token, arguments.backup.give_up,
                                   arguments.wait);
@@ -374,7 +374,7 @@ Exit apply_salvage(const SalvageArguments& arguments) {
             if (const auto status = status_without_quorum(*target); !status) return status.error();
             const Revision served = newest_possible_revision(plan.ranking);
             if (!is_local) return kubectl::restore_file(arguments, *source, served, arguments.wait);
-            const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+            const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
             if (!alone) return fail(Exit::refused, "another restore of this cluster is running");
             const auto written = write_as_restore_plan(
                 layout, {*source, chosen->source.name, served, arguments.token});

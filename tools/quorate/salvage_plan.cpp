@@ -47,7 +47,7 @@ std::vector<SalvageObstacle> obstacles_of(const ClusterRecord& record,
                 "its volume was not read, so its content is unknown: " + text_of(survey.error())};
     }
     for (const Json& json : problems) {
-        const Finding problem = host::finding_in(json);
+        const Finding problem = agent::finding_in(json);
         if (!problem.replica || !can_be_mended(problem)) continue;
         SalvageObstacle& one = found[*problem.replica];
         if (!one.cause.starts_with("its volume was not read")) one.cause = problem.what;

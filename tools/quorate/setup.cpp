@@ -10,9 +10,9 @@ namespace {
 
 constexpr int format = 1;
 
-Result<void> set_all(host::Choices& choices, const nlohmann::json& settings) {
+Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
     for (const auto& [key, value] : settings.items())
-        if (auto done = host::set(choices, key, value.get<std::string>()); !done) return done;
+        if (auto done = agent::set(choices, key, value.get<std::string>()); !done) return done;
     return {};
 }
 
@@ -53,7 +53,7 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
 
 Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) {
     nlohmann::json settings = nlohmann::json::object();
-    for (const host::KeyText& key : host::keys_of(setup.choices))
+    for (const agent::KeyText& key : agent::keys_of(setup.choices))
         settings[key.key] = key.value;
     nlohmann::json others = nlohmann::json::array();
     for (const auto& [ordinal, etcd] : setup.etcd_of)

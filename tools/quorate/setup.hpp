@@ -20,7 +20,7 @@ struct Setup {
     std::map<std::uint32_t, std::filesystem::path> etcd_of;
     bool tls = true;
     std::uint16_t port_base = 2379;
-    host::Choices choices;
+    agent::Choices choices;
     Assignments assigned;  // the choices that came from --set, which the next `up` keeps
 };
 

@@ -91,7 +91,7 @@ pid_t spawn_agent(std::vector<std::string> arguments, int output) {
 
 }  // namespace
 
-Supervisor::Supervisor(local::Layout layout, Setup setup, Hooks hooks)
+Supervisor::Supervisor(machine::Layout layout, Setup setup, Hooks hooks)
     : layout_(std::move(layout)), setup_(std::move(setup)), hooks_(std::move(hooks)) {}
 
 std::uint32_t Supervisor::wanted() const {
@@ -103,7 +103,7 @@ bool Supervisor::is_to_run(std::uint32_t ordinal) const {
 }
 
 void Supervisor::read_desired() {
-    auto read = local::read_desired(layout_.desired());
+    auto read = machine::read_desired(layout_.desired());
     if (!read || !*read) {
         const std::string fault =
             read ? layout_.desired().string() + " is missing; set it with quorate scale"
@@ -345,8 +345,8 @@ void Supervisor::run() {
     ::close(changes_);
 }
 
-bool is_still_member(const local::Layout& layout, Ordinal ordinal) {
-    const auto record = local::read_record(layout.record());
+bool is_still_member(const machine::Layout& layout, Ordinal ordinal) {
+    const auto record = machine::read_record(layout.record());
     if (!record || !*record) return false;
     const ReplicaEntry* entry = (*record)->replicas.find(ordinal);
     return entry != nullptr && entry->claim == VolumeClaim::holding &&
@@ -359,7 +359,7 @@ void block_signals() {
     ::signal(SIGPIPE, SIG_IGN);  // the cluster runs on when our output is closed
 }
 
-Result<void> end_leftovers(const local::Layout& layout) {
+Result<void> end_leftovers(const machine::Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (auto ended = process::stop_leftover(layout.agent_pid(Ordinal{i}), leftover_grace);
             !ended)

@@ -39,7 +39,7 @@ class Supervisor {
         std::function<void()> started;                            // the first agents are there
     };
 
-    Supervisor(local::Layout layout, Setup setup, Hooks hooks);
+    Supervisor(machine::Layout layout, Setup setup, Hooks hooks);
 
     // Runs until SIGTERM or SIGINT has arrived and all agents have ended.
     void run();
@@ -77,7 +77,7 @@ class Supervisor {
     bool is_to_run(std::uint32_t ordinal) const;
     bool may_be_signalled(std::uint32_t ordinal) const;
 
-    local::Layout layout_;
+    machine::Layout layout_;
     Setup setup_;
     Hooks hooks_;
     std::optional<Desired> desired_;
@@ -92,12 +92,12 @@ class Supervisor {
 };
 
 // Whether the record still lists its member, and the data is on the volume.
-bool is_still_member(const local::Layout& layout, Ordinal ordinal);
+bool is_still_member(const machine::Layout& layout, Ordinal ordinal);
 
 // Blocks the signals that a Supervisor reads; call it before other threads start.
 void block_signals();
 
 // Stops agents that still run because their `up` was killed.
-Result<void> end_leftovers(const local::Layout& layout);
+Result<void> end_leftovers(const machine::Layout& layout);
 
 }  // namespace quorate::cli

@@ -24,7 +24,7 @@ PortRange::PortRange() {
     std::error_code error;
     std::filesystem::create_directories(dir, error);
     for (std::uint16_t base = first; base < last; base = static_cast<std::uint16_t>(base + range)) {
-        auto lock = local::FileLock::attempt(dir / std::to_string(base));
+        auto lock = machine::FileLock::attempt(dir / std::to_string(base));
         if (!lock || !all_free(base)) continue;
         base_ = base;
         lock_ = std::move(*lock);

@@ -25,7 +25,7 @@ class PortRange {
   private:
     std::uint16_t base_ = 0;
     std::string fault_;
-    std::optional<local::FileLock> lock_;
+    std::optional<machine::FileLock> lock_;
 };
 
 }  // namespace quorate::xv

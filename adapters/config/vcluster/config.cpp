@@ -99,23 +99,23 @@ Result<std::vector<std::string>> read_extra_arguments(const File& file) {
             return refused_at(file, below(path, i),
                               "\"" + argument + "\" is not of the form --flag=value");
         }
-        if (const auto checked = host::check_extra_arguments({argument}); !checked)
+        if (const auto checked = agent::check_extra_arguments({argument}); !checked)
             return refused_at(file, below(path, i), checked.error().what);
     }
     // Also finds a flag whose value is the next argument.
-    if (const auto together = host::check_extra_arguments(arguments); !together)
+    if (const auto together = agent::check_extra_arguments(arguments); !together)
         return refused_at(file, path, together.error().what);
     return arguments;
 }
 
-Result<host::Choices> read_choices(const File& file) {
-    host::Choices choices;
+Result<agent::Choices> read_choices(const File& file) {
+    agent::Choices choices;
     const Path path = "quorate.settings";
     if (const nlohmann::json* settings = file.document.find(path))
         for (const auto& [key, value] : settings->items())
-            if (const auto done = host::set(choices, key, value.get<std::string>()); !done)
+            if (const auto done = agent::set(choices, key, value.get<std::string>()); !done)
                 return refused_at(file, below(path, key), done.error().what);
-    if (const auto together = host::check_together(choices); !together)
+    if (const auto together = agent::check_together(choices); !together)
         return refused_at(file, path, together.error().what);
     auto arguments = read_extra_arguments(file);
     if (!arguments) return tl::unexpected(arguments.error());

@@ -32,7 +32,7 @@ struct Config {
     std::vector<std::string>
         control_plane;  // command of the child that needs etcd; empty: there is none
     std::vector<std::string> control_plane_env;  // names of variables that are meant for it
-    host::Choices choices;
+    agent::Choices choices;
     std::vector<std::string> warnings;  // one line each
     bool operator==(const Config&) const = default;
 };

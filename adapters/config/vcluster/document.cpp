@@ -60,7 +60,7 @@ Result<nlohmann::json> mapping(Reading& reading, const YAML::Node& node, const P
     nlohmann::json value = nlohmann::json::object();
     std::unordered_set<std::string> seen;
     for (const auto& entry : node) {
-        const std::string at = host::yaml_place(reading.where, entry.first.Mark());
+        const std::string at = agent::yaml_place(reading.where, entry.first.Mark());
         if (!entry.first.IsScalar()) return refused("a key is not a simple string", at);
         const std::string& key = entry.first.Scalar();
         const Path entry_path = below(path, key);
@@ -111,7 +111,7 @@ void emit(YAML::Emitter& out, const nlohmann::json& value) {
         if (!plain(text).is_string()) out << YAML::DoubleQuoted;
         out << text;
     } else {
-        out << YAML::Flow << host::load_yaml(value.dump(), "").value_or(YAML::Node());
+        out << YAML::Flow << agent::load_yaml(value.dump(), "").value_or(YAML::Node());
     }
 }
 
@@ -146,7 +146,7 @@ Result<std::string> read_text(const std::filesystem::path& file) {
     std::ifstream stream(file, std::ios::binary);
     if (!stream) return refused("cannot be read; check the path", file);
     // One byte more than the limit, so that parse_yaml() refuses a larger file.
-    std::string text(host::yaml_bytes_max + 1, '\0');
+    std::string text(agent::yaml_bytes_max + 1, '\0');
     stream.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(stream.gcount()));
     if (stream.bad()) return refused("cannot be read completely", file);
@@ -154,7 +154,7 @@ Result<std::string> read_text(const std::filesystem::path& file) {
 }
 
 Result<Document> parse_yaml(std::string_view text, std::string_view where) {
-    const auto root = host::load_yaml(std::string(text), where);
+    const auto root = agent::load_yaml(std::string(text), where);
     if (!root) return tl::unexpected(root.error());
     if (root->IsNull()) return Document{};
     if (!root->IsMap()) return refused("is not a mapping of keys to values", std::string(where));

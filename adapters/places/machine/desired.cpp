@@ -7,7 +7,7 @@
 #include "adapters/places/machine/file_lock.hpp"
 #include "core/base/limits.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 // A person wrote the file. `quorate scale` would have to guess the other field.
@@ -45,4 +45,4 @@ Result<void> write_desired(const std::filesystem::path& path, const Desired& des
     return replace_file(path, json.dump() + "\n");
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -7,10 +7,10 @@
 #include "adapters/base/result.hpp"
 #include "core/model/policy.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 // nullopt: no number is set yet.
 Result<std::optional<Desired>> read_desired(const std::filesystem::path& path);
 Result<void> write_desired(const std::filesystem::path& path, const Desired& desired);
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -16,7 +16,7 @@
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 std::string why() { return std::strerror(errno); }
@@ -89,4 +89,4 @@ FileLock::~FileLock() {
     if (descriptor_ >= 0) ::close(descriptor_);  // closing releases the lock
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

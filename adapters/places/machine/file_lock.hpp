@@ -6,7 +6,7 @@
 
 #include "adapters/base/result.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 // Exclusive while it exists. `path`, a file or a directory, is itself never replaced, so that all
 // processes lock the same one.
@@ -32,4 +32,4 @@ class FileLock {
     int descriptor_ = -1;
 };
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

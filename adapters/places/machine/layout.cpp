@@ -1,6 +1,6 @@
 #include "adapters/places/machine/layout.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 bool Layout::sockets_fit() const {
     return running(Ordinal{0}, "agent", ".sock").string().size() <= socket_path_max;
@@ -14,4 +14,4 @@ std::filesystem::path Layout::socket(Ordinal ordinal, const char* program) const
     return outside.empty() ? inside : outside / inside.filename();
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

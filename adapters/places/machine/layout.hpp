@@ -8,7 +8,7 @@
 
 #include "core/base/ids.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 // The longest path of a unix socket: sun_path holds 108 bytes with its terminating zero (unix(7)).
 inline constexpr std::size_t socket_path_max = 107;
@@ -87,4 +87,4 @@ constexpr Ports ports_of(std::uint16_t base, Ordinal ordinal) {
             static_cast<std::uint16_t>(first + ports_each - 1)};
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -9,7 +9,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/file_lock.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 struct Content {
@@ -110,4 +110,4 @@ Result<std::optional<Ordinal>> Lease::holder() const {
     return is_live(*content) ? content->holder : std::nullopt;
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -9,7 +9,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 class Lease {
   public:
@@ -33,4 +33,4 @@ class Lease {
     Ordinal self_;
 };
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -4,7 +4,7 @@
 #include "adapters/places/machine/file_lock.hpp"
 #include "adapters/places/machine/lease.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 Result<std::optional<ClusterRecord>> read_record(const std::filesystem::path& path,
                                                  const Seal& seal) {
@@ -35,4 +35,4 @@ Result<Swapped> swap_record(const std::filesystem::path& path,
     return Swapped{false, write.record};
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

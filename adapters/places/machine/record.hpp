@@ -10,7 +10,7 @@
 #include "core/model/command.hpp"
 #include "core/model/record.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 // nullopt: there is no record that an agent wrote. A Failure says why it cannot be read.
 Result<std::optional<ClusterRecord>> read_record(const std::filesystem::path& path,
@@ -21,4 +21,4 @@ Result<Swapped> swap_record(const std::filesystem::path& path,
                             const std::filesystem::path& lease_path, const WriteRecord& write,
                             const Seal& seal = {});
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

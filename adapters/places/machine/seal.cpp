@@ -14,7 +14,7 @@
 #include "adapters/base/json_reader.hpp"
 #include "core/wire/record.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 // Far beyond what any cluster writes. Each change adds one, and none is possible after the highest.
@@ -134,4 +134,4 @@ Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
     return record;
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -14,7 +14,7 @@
 #include "adapters/base/result.hpp"
 #include "core/model/record.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 class Seal {
   public:
@@ -38,4 +38,4 @@ class Seal {
     std::shared_ptr<Shared> shared_;
 };
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

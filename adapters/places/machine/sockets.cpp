@@ -9,7 +9,7 @@
 #include <optional>
 #include <system_error>
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 namespace fs = std::filesystem;
@@ -77,4 +77,4 @@ Result<void> ensure_socket_directory(const Layout& layout) {
     return {};
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -7,7 +7,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/places/machine/layout.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 // For `up`. Does nothing when sockets fit into D, and keeps an existing directory.
 Result<void> ensure_socket_directory(const Layout& layout);
@@ -16,4 +16,4 @@ Result<void> ensure_socket_directory(const Layout& layout);
 // user, is a link, or has another mode than 0700.
 Result<void> check_socket_directory(const Layout& layout);
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -3,7 +3,7 @@
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/record.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
 Result<std::optional<Desired>> FileStore::desired() { return read_desired(layout_.desired()); }
 Result<std::optional<ClusterRecord>> FileStore::record() {
@@ -21,4 +21,4 @@ std::optional<Ordinal> FileStore::holder() {
     return holder ? *holder : std::nullopt;
 }
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

@@ -6,9 +6,9 @@
 #include "adapters/places/machine/lease.hpp"
 #include "adapters/places/machine/seal.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 
-class FileStore final : public Store {
+class FileStore final : public RecordStore {
   public:
     FileStore(Layout layout, Ordinal self, Seal seal = {})
         : layout_(std::move(layout)), lease_(layout_.lease(), self), seal_(std::move(seal)) {}
@@ -28,4 +28,4 @@ class FileStore final : public Store {
     const Seal seal_;
 };
 
-}  // namespace quorate::local
+}  // namespace quorate::machine

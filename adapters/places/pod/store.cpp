@@ -93,7 +93,7 @@ Result<Desired> desired_in(const Json& statefulset, const Names& names) {
 }
 
 Result<std::optional<ClusterRecord>> record_in(const Json& config_map, const Names& names,
-                                               const local::Seal& seal) {
+                                               const machine::Seal& seal) {
     const std::string where = to_text(record_of(names)) + ", data." + record_key;
     const Json& data = field(config_map, "/data");
     const auto text = data.find(record_key);
@@ -102,7 +102,7 @@ Result<std::optional<ClusterRecord>> record_in(const Json& config_map, const Nam
 }
 
 ObjectStore::ObjectStore(std::shared_ptr<const Client> client, Names names, Ordinal self,
-                         Span deadline, local::Seal seal)
+                         Span deadline, machine::Seal seal)
     : client_(std::move(client)),
       names_(std::move(names)),
       self_(self),

@@ -36,13 +36,13 @@ Resource authority_of(const Names& names);
 // Reads the objects. A Failure names the object and the field that cannot be read.
 Result<Desired> desired_in(const Json& statefulset, const Names& names);
 Result<std::optional<ClusterRecord>> record_in(const Json& config_map, const Names& names,
-                                               const local::Seal& seal = {});
+                                               const machine::Seal& seal = {});
 
-class ObjectStore final : public Store {
+class ObjectStore final : public RecordStore {
   public:
     // `deadline`: of one call to the API.
     ObjectStore(std::shared_ptr<const Client> client, Names names, Ordinal self,
-                Span deadline = seconds(2), local::Seal seal = {});
+                Span deadline = seconds(2), machine::Seal seal = {});
 
     Result<std::optional<Desired>> desired() override;
     Result<std::optional<ClusterRecord>> record() override;
@@ -83,7 +83,7 @@ class ObjectStore final : public Store {
     const Names names_;
     const Ordinal self_;
     const Span deadline_;
-    const local::Seal seal_;
+    const machine::Seal seal_;
 
     SeenRecord seen_;
 

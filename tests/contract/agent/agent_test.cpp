@@ -21,7 +21,7 @@
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -59,7 +59,7 @@ struct AgentTest : testing::Test {
     void SetUp() override {
         if (::access(etcd, X_OK) != 0) GTEST_SKIP() << "no etcd";
         fs::create_directories(layout.cluster());
-        ASSERT_TRUE(local::write_desired(layout.desired(), {1, PodManagement::parallel}));
+        ASSERT_TRUE(machine::write_desired(layout.desired(), {1, PodManagement::parallel}));
     }
     void TearDown() override {
         agent.kill();
@@ -69,7 +69,7 @@ struct AgentTest : testing::Test {
 
     AgentConfig config(const std::string& script) const {
         AgentConfig config;
-        config.places = places_on_one_machine(layout, config.self);
+        config.paths = paths_on_one_machine(layout, config.self);
         config.network = network_on_one_machine(
             ports.base(), false, config.self, {peer::UnixSocket{layout.peer_socket(config.self)}});
         config.etcd = etcd;
@@ -91,7 +91,7 @@ struct AgentTest : testing::Test {
         const AgentConfig with = config(script);
         agent = test::Process(::fork());
         if (agent.pid() != 0) return;
-        auto store = std::make_shared<local::FileStore>(layout, with.self);
+        auto store = std::make_shared<machine::FileStore>(layout, with.self);
         const auto watch = [&](Loop& loop) {
             return std::make_unique<FileWatch>(loop, store, layout.cluster());
         };
@@ -114,16 +114,16 @@ struct AgentTest : testing::Test {
         return recorded ? recorded->pid : 0;
     }
     std::string ready() const {
-        return page(local::ports_of(ports.base(), Ordinal{0}).metrics, "/readyz");
+        return page(machine::ports_of(ports.base(), Ordinal{0}).metrics, "/readyz");
     }
     std::string metrics() const {
-        return page(local::ports_of(ports.base(), Ordinal{0}).metrics, "/metrics");
+        return page(machine::ports_of(ports.base(), Ordinal{0}).metrics, "/metrics");
     }
 
     Span peers_wait;  // none: it does not wait for reports of other agents
     e2e::Ports ports;
     test::TempDir dir;
-    const local::Layout layout{dir.path()};
+    const machine::Layout layout{dir.path()};
     test::Process agent;
 };
 
@@ -191,7 +191,7 @@ TEST_F(AgentTest, SignalsThatAreNotForItGoToTheControlPlane) {
 
 // This happens if its port no longer accepts connections, or behind a firewall.
 TEST_F(AgentTest, CountsHowLongNoOtherAgentHasReported) {
-    ASSERT_TRUE(local::write_desired(layout.desired(), {2, PodManagement::parallel}));
+    ASSERT_TRUE(machine::write_desired(layout.desired(), {2, PodManagement::parallel}));
     peers_wait = milliseconds(100);
     start(writes_to_etcd);
     const std::string name = "quorate_peers_silent_seconds{replica=\"0\"} ";
@@ -203,4 +203,4 @@ TEST_F(AgentTest, CountsHowLongNoOtherAgentHasReported) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -9,7 +9,7 @@
 #include "adapters/agent/crash_loop.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 struct OutOfMemory : testing::Test {
@@ -79,4 +79,4 @@ TEST(Crashes, AtAnyPaceAreALoopFromTheThirdUntilTheyStop) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -9,7 +9,7 @@
 #include "adapters/pki/pki.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -160,4 +160,4 @@ TEST_F(CertificatesTest, AnAuthorityThatEndsSoonWantsToBeReplaced) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

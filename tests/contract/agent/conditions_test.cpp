@@ -7,7 +7,7 @@
 #include "adapters/status/status.hpp"
 #include "tests/support/parked_cases.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Status = Condition::Status;
@@ -229,4 +229,4 @@ TEST(Conditions, AControlPlaneHasOneWhereItIsWanted) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

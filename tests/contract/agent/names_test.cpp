@@ -19,7 +19,7 @@
 
 #include "adapters/agent/prober.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr int code_server_failed = 2;
@@ -243,4 +243,4 @@ TEST_F(UnaskedReplica, IsNeverThisOne) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -4,7 +4,7 @@
 #include "adapters/status/notices_of.hpp"
 #include "core/model/state.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Kind = Notice::Kind;
@@ -123,4 +123,4 @@ TEST(Notices, SayNothingOfWhatWasRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -13,7 +13,7 @@
 #include "adapters/places/machine/store.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 constexpr Desired three{3, PodManagement::parallel};
@@ -31,8 +31,10 @@ class OutboxChecks : public testing::Test {
     OutboxChecks() { std::filesystem::create_directories(layout_.cluster()); }
     ~OutboxChecks() override { tasks_.stop(); }
 
-    void desire(Desired desired) { ASSERT_TRUE(local::write_desired(layout_.desired(), desired)); }
-    std::optional<ClusterRecord> record() const { return *local::read_record(layout_.record()); }
+    void desire(Desired desired) {
+        ASSERT_TRUE(machine::write_desired(layout_.desired(), desired));
+    }
+    std::optional<ClusterRecord> record() const { return *machine::read_record(layout_.record()); }
 
     CommandEnded carry(CommandBody body) {
         outcome_.reset();
@@ -45,8 +47,8 @@ class OutboxChecks : public testing::Test {
     }
 
     Fence acquire() {
-        const CommandEnded ended = carry(AcquireAuthority{seconds(60)});
-        return std::get<AuthorityGranted>(ended.result).fence;
+        const CommandEnded ended = carry(AcquireLease{seconds(60)});
+        return std::get<LeaseGranted>(ended.result).fence;
     }
 
     static std::string refused(const CommandEnded& ended) {
@@ -59,13 +61,13 @@ class OutboxChecks : public testing::Test {
 
   private:
     test::TempDir dir_;
-    local::Layout layout_{dir_.path()};
+    machine::Layout layout_{dir_.path()};
     AgentConfig config_ = [this] {
         AgentConfig config;
-        config.places.volume = dir_ / "volume";
+        config.paths.volume = dir_ / "volume";
         return config;
     }();
-    local::FileStore store_{layout_, Ordinal{0}};
+    machine::FileStore store_{layout_, Ordinal{0}};
     Loop loop_;
     Tasks tasks_{loop_, 1};
     Members members_{
@@ -126,4 +128,4 @@ TEST_F(OutboxChecks, WhatWasSleptThroughIsNotCarriedOutAnyMore) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -5,7 +5,7 @@
 
 #include "tests/support/etcd.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 // An etcd that ends is started again within a quarter of a second. It is not probed before it runs.
@@ -62,4 +62,4 @@ TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -6,7 +6,7 @@
 
 #include "adapters/config/etcd_arguments.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using testing::ElementsAre;
@@ -81,4 +81,4 @@ TEST(SizeOfVolume, IsThatOfItsFileSystem) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

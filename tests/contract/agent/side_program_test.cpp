@@ -14,7 +14,7 @@
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -225,4 +225,4 @@ TEST_F(ControlPlaneTest, HasExactlyTheEnvironmentItWasGiven) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -69,7 +69,7 @@ struct BadInput : testing::Test {
         up.start(words, root / "log");
         ASSERT_TRUE(eventually([&] {
             return quorate({"status", "--dir", dir}).status == 0 &&
-                   std::filesystem::exists(local::Layout(dir).agent_pid(Ordinal{0}));
+                   std::filesystem::exists(machine::Layout(dir).agent_pid(Ordinal{0}));
         })) << text_of(root / "log");
     }
 
@@ -156,7 +156,7 @@ int listen_at(std::uint16_t port) {
 }
 
 TEST_F(BadInput, APortInUseIsNamedWithItsProcess) {
-    const local::Ports of_0 = local::ports_of(ports.base(), Ordinal{0});
+    const machine::Ports of_0 = machine::ports_of(ports.base(), Ordinal{0});
     const std::string us = "(pid " + std::to_string(::getpid()) + ")";
     const int peer = listen_at(of_0.peer);
     refused(try_up({}), usage, {std::to_string(of_0.peer), us, "--port-base"});
@@ -210,7 +210,7 @@ struct UpAgain : BadInput {
         return ran.out;
     }
     std::string setting(const std::string& key) {
-        const std::string text = text_of(local::Layout(dir).setup());
+        const std::string text = text_of(machine::Layout(dir).setup());
         const std::string start = '"' + key + "\": \"";
         const std::size_t from = text.find(start, text.find("\"settings\"")) + start.size();
         return text.substr(from, text.find('"', from) - from);
@@ -261,7 +261,7 @@ TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
     EXPECT_EQ(run({"find", dir, "-user", "0"}).out, "");
 
     // The owner finds a file of root.
-    ASSERT_EQ(::chown(local::Layout(dir).desired().c_str(), 0, 0), 0);
+    ASSERT_EQ(::chown(machine::Layout(dir).desired().c_str(), 0, 0), 0);
     fs::copy_file(quorate_binary(), root / "quorate");
     for (const fs::path& path : {root.path(), root / "quorate"})
         ::chmod(path.c_str(), 0755);

@@ -29,9 +29,9 @@ struct KeptNotices final : Notices {
 };
 
 // Before replica 0 writes the record, another replica writes that its volume is empty.
-class SharedRecord final : public Store {
+class SharedRecord final : public RecordStore {
   public:
-    explicit SharedRecord(std::shared_ptr<Store> store) : store_(std::move(store)) {}
+    explicit SharedRecord(std::shared_ptr<RecordStore> store) : store_(std::move(store)) {}
 
     Result<Swapped> swap(const WriteRecord& write) override {
         if (!std::exchange(others_wrote_, true)) {
@@ -52,14 +52,14 @@ class SharedRecord final : public Store {
     std::optional<Ordinal> holder() override { return store_->holder(); }
 
   private:
-    std::shared_ptr<Store> store_;
+    std::shared_ptr<RecordStore> store_;
     bool others_wrote_ = false;
 };
 
 // The volume and the cluster record of replica 0.
 class Pod {
   public:
-    Pod() { fs::create_directories(local::Layout(dir / "shared").cluster()); }
+    Pod() { fs::create_directories(machine::Layout(dir / "shared").cluster()); }
 
     Result<void> start(const std::optional<DeployedEtcd>& deployed = {}) {
         return migrate_in_pod(place(), deployed, notices);
@@ -85,7 +85,8 @@ class Pod {
     RestorePlace place() const {
         const auto etcd = find_etcd(test::variable("QUORATE_ETCD"));
         RestorePlace place;
-        place.store = std::make_shared<local::FileStore>(local::Layout(dir / "shared"), Ordinal{0});
+        place.store =
+            std::make_shared<machine::FileStore>(machine::Layout(dir / "shared"), Ordinal{0});
         place.volume = {volume};
         place.mark = volume / "restoring";
         place.log = volume / "log" / "restore.log";

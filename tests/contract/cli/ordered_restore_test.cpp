@@ -21,10 +21,10 @@ struct OrderInPod : testing::Test {
     using Answer = Result<std::optional<RestoreOrder>>;
 
     void SetUp() override {
-        const local::Layout shared(dir / "shared");
+        const machine::Layout shared(dir / "shared");
         std::filesystem::create_directories(shared.cluster());
         const auto etcd = find_etcd(test::variable("QUORATE_ETCD"));
-        place.store = std::make_shared<local::FileStore>(shared, Ordinal{0});
+        place.store = std::make_shared<machine::FileStore>(shared, Ordinal{0});
         place.volume = {dir / "data"};
         place.mark = dir / "data/restoring";
         place.log = dir / "data/log/restore.log";

@@ -74,8 +74,8 @@ class Real {
   private:
     fs::path path() const { return dir_ / std::to_string(lives_); }
     void open() {
-        auto opened = host::Journaling::open(path(), "replica-0", "0.2.0",
-                                             Bytes{std::uint64_t{64} << 20}, test::now);
+        auto opened = agent::Journaling::open(path(), "replica-0", "0.2.0",
+                                              Bytes{std::uint64_t{64} << 20}, test::now);
         ASSERT_TRUE(opened) << opened.error().what;
         journal_ = std::move(opened->journal);
         folded_ = std::move(opened->state);
@@ -83,7 +83,7 @@ class Real {
 
     test::TempDir dir_;
     int lives_ = 0;
-    std::unique_ptr<host::Journaling> journal_;
+    std::unique_ptr<agent::Journaling> journal_;
     State folded_;
 };
 

@@ -11,7 +11,7 @@
 #include "core/wire/digest.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -140,4 +140,4 @@ TEST_F(Upgrade, AfterASnapshotTheReleaseIsNamedAgain) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -42,7 +42,7 @@ class ForeignWrites : public ::testing::Test {
     const Names names_{test::fresh_name(), "default"};
     int warnings_ = 0;
     ObjectStore store_{client_, names_, Ordinal{0}, answer_time,
-                       local::Seal(pki_.path(), [this](const std::string&) { ++warnings_; })};
+                       machine::Seal(pki_.path(), [this](const std::string&) { ++warnings_; })};
 };
 
 TEST_F(ForeignWrites, ARecordThatAnotherProgramChangedCountsAsNone) {

@@ -22,7 +22,7 @@
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::local {
+namespace quorate::machine {
 namespace {
 
 namespace fs = std::filesystem;
@@ -377,4 +377,4 @@ TEST(Record, ARevisionThatLeavesNoRoomForTheNextIsRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::local
+}  // namespace quorate::machine

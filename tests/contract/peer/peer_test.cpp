@@ -189,7 +189,7 @@ struct Peer : testing::TestWithParam<Over> {
             port != nullptr
                 ? stream_protocol::endpoint(boost::asio::ip::tcp::endpoint(
                       boost::asio::ip::address_v4::loopback(), port->number))
-                : stream_protocol::endpoint(boost::asio::local::stream_protocol::endpoint(
+                : stream_protocol::endpoint(boost::asio::machine::stream_protocol::endpoint(
                       std::get<UnixSocket>(*address).path.string()));
         for (std::size_t i = 0; i < count; ++i) {
             idle.emplace_back(idle_loop).connect(to);
@@ -546,14 +546,14 @@ TEST(AddressText, IsASocketOrAHostAndItsPort) {
 struct Forged : testing::Test {
     Sessions sessions{zero};
     PeerReport own = report(1);
-    Letter letter(std::uint64_t sequence, std::uint64_t session, std::uint64_t boot = 7) {
+    SignedReport letter(std::uint64_t sequence, std::uint64_t session, std::uint64_t boot = 7) {
         return {one, zero, report(sequence, boot), session};
     }
-    Verdict judged(const Letter& letter) { return sessions.judge(letter, letter.from, own); }
+    Verdict judged(const SignedReport& letter) { return sessions.judge(letter, letter.from, own); }
 };
 
 TEST_F(Forged, SwappedAddressee) {
-    Letter swapped = letter(1, 0);
+    SignedReport swapped = letter(1, 0);
     swapped.to = two;
     EXPECT_EQ(judged(swapped).doubt, Doubt::other_addressee);
 }
@@ -578,7 +578,7 @@ TEST_F(Forged, RecordedInAnEarlierLifeOfTheSender) {
 
 TEST_F(Forged, UnderTheSessionOfAnother) {
     const auto session = judged(letter(1, 0)).session;
-    Letter other = letter(1, session);
+    SignedReport other = letter(1, session);
     other.from = two;
     EXPECT_FALSE(judged(other).taken);
     EXPECT_TRUE(judged(letter(1, session)).taken) << "and it closes no other one";

@@ -21,9 +21,9 @@ class Files {
     static constexpr bool needs_server = false;
 
     void desire(const Desired& desired) {
-        ASSERT_TRUE(local::write_desired(dir_ / "desired", desired));
+        ASSERT_TRUE(machine::write_desired(dir_ / "desired", desired));
     }
-    Desired desired() const { return **local::read_desired(dir_ / "desired"); }
+    Desired desired() const { return **machine::read_desired(dir_ / "desired"); }
 
     std::optional<Fence> acquire(std::uint8_t by, Span ttl) {
         const auto fence = lease(by).acquire(ttl);
@@ -38,12 +38,12 @@ class Files {
     }
 
     bool swap(const WriteRecord& write) {
-        return !local::swap_record(dir_ / "record", dir_ / "lease", write)->conflict;
+        return !machine::swap_record(dir_ / "record", dir_ / "lease", write)->conflict;
     }
-    std::optional<ClusterRecord> record() const { return *local::read_record(dir_ / "record"); }
+    std::optional<ClusterRecord> record() const { return *machine::read_record(dir_ / "record"); }
 
   private:
-    local::Lease lease(std::uint8_t of) const { return {dir_ / "lease", Ordinal{of}}; }
+    machine::Lease lease(std::uint8_t of) const { return {dir_ / "lease", Ordinal{of}}; }
 
     test::TempDir dir_;
 };

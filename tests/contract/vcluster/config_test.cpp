@@ -517,7 +517,7 @@ TEST(VclusterSchema, KnowsEverySettingThatIsForPodsAndNoOther) {
          schema["/properties/quorate/properties/settings/properties"_json_pointer].items())
         known.insert(key);
     std::set<std::string> expected;
-    for (const host::KeyText& key : host::keys_of({})) {
+    for (const agent::KeyText& key : agent::keys_of({})) {
         const std::string complaint =
             why(with_etcd + "quorate: {settings: {" + key.key + ": '" + key.value + "'}}\n");
         if (complaint.find("does not apply to pods") != std::string::npos) continue;

@@ -228,12 +228,12 @@ TEST_F(FullDisk, IsRecognizedInWhatEtcdSays) {
         std::holds_alternative<Bytes>(cluster().serving_client()->snapshot(db, seconds(30))));
     const test::Mount small(dir / "small", "size=70m");
     const fs::path etcd = cluster().etcd();
-    const auto tool = host::restore_tool(etcd, etcd_release()->version);
+    const auto tool = agent::restore_tool(etcd, etcd_release()->version);
     ASSERT_TRUE(tool) << tool.error().what;
     for (const std::uint64_t left : {mib, 8 * mib, 30 * mib}) {
         SCOPED_TRACE(std::to_string(left) + " bytes are free");
         const Ballast ballast(dir / "small", left);
-        const auto restored = host::restore_snapshot(
+        const auto restored = agent::restore_snapshot(
             *tool,
             {db, dir / "small" / "data", dir / "restore.log", "one", "http://127.0.0.1:1", "one"},
             minutes(5));

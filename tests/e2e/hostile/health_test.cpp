@@ -313,7 +313,7 @@ struct FrozenDisk : Health, testing::WithParamInterface<const char*> {
     }
     void form_with_the_disk_at(const char* folder) {
         Cluster::Options options = replicas(3);
-        options.before_start = [this, folder](const local::Layout& layout) {
+        options.before_start = [this, folder](const machine::Layout& layout) {
             root = layout.root();
             fs::create_directories(mounts.emplace_back(root / folder));
             ASSERT_EQ(run({"mount", "--bind", mounts.front(), mounts.back()}).status, 0);

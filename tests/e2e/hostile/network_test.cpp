@@ -100,7 +100,7 @@ TEST_F(Network, IdleConnectionsKeepNoProbeAndNoReportOut) {
 
 TEST_F(Network, AClientsCertificateOpensThePortOfClientsAlone) {
     form_with_ports();
-    const local::Ports ports = cluster().ports(0);
+    const machine::Ports ports = cluster().ports(0);
     const auto members = [&](const std::string& name) {
         http::Request request{"https://127.0.0.1:" + std::to_string(ports.peer) + "/members"};
         request.tls = http::ClientFiles{pki("ca.crt"), pki(name + ".crt"), pki(name + ".key")};

@@ -118,7 +118,7 @@ struct OwnDisk : Lifecycle {
 
 // Replica 1's is a mount. Replica 2's is a link to a disk that is too small for two copies.
 TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
-    const auto mount = [this](const local::Layout& layout) {
+    const auto mount = [this](const machine::Layout& layout) {
         root = layout.root();
         fs::create_directory(root / "lost+found");
         disks.emplace_back(layout.replica(Ordinal{1}) / "etcd");

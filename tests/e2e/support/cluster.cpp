@@ -205,7 +205,7 @@ int Cluster::leader() const {
 }
 
 ClusterRecord Cluster::record() const {
-    auto record = local::read_record(layout_.record());
+    auto record = machine::read_record(layout_.record());
     if (!record) throw std::runtime_error(record.error().what);
     if (!*record) throw std::runtime_error("there is no cluster record");
     return **record;
@@ -305,8 +305,8 @@ std::vector<pid_t> Cluster::suspend(const std::vector<int>& ordinals) {
     for (const int ordinal : ordinals)
         for (const pid_t pid : processes_of(ordinal))
             pids.push_back(pid);
-    const auto record = local::FileLock::wait(layout_.record().string() + ".lock");
-    const auto lease = local::FileLock::wait(layout_.lease().string() + ".lock");
+    const auto record = machine::FileLock::wait(layout_.record().string() + ".lock");
+    const auto lease = machine::FileLock::wait(layout_.lease().string() + ".lock");
     if (!record || !lease) throw std::runtime_error("the cluster's files cannot be locked");
     for (const pid_t pid : pids)
         ::kill(pid, SIGSTOP);
@@ -345,8 +345,8 @@ void Cluster::while_dead(const std::vector<int>& ordinals, const std::function<v
     if (!dead) throw std::runtime_error("a killed process lives" + picture());
 }
 
-local::Ports Cluster::ports(int ordinal) const {
-    return local::ports_of(ports_.base(), ordinal_of(ordinal));
+machine::Ports Cluster::ports(int ordinal) const {
+    return machine::ports_of(ports_.base(), ordinal_of(ordinal));
 }
 
 peer::Address Cluster::peer_address(int ordinal) const {

@@ -41,14 +41,14 @@ class Cluster {
         std::vector<std::string> set;  // KEY=VALUE, in addition to the short timings of all tests
         std::string etcd = {};   // a release, for cases that run several; else the one under test
         bool lone_etcd = false;  // runs a copy of etcd without the tools beside it
-        std::function<void(const local::Layout&)> before_start = [](const auto&) {};
+        std::function<void(const machine::Layout&)> before_start = [](const auto&) {};
         std::function<Words(Words)> run_by = [](Words up) { return up; };  // may wrap the command
     };
 
     explicit Cluster(Options options);  // returns when it is steady and the record has all members
     ~Cluster();
 
-    const local::Layout& layout() const { return layout_; }
+    const machine::Layout& layout() const { return layout_; }
     std::filesystem::path volume(int ordinal) const { return layout_.replica(ordinal_of(ordinal)); }
     disk::Volume disk(int ordinal) const { return disk::Volume{volume(ordinal)}; }
     // Names in the replica's set-aside directory, oldest first.
@@ -105,7 +105,7 @@ class Cluster {
     std::unique_ptr<etcd::Client> client(int ordinal) const;
     std::unique_ptr<etcd::Client> serving_client() const;
     Writer::Clients clients(int replicas) const;
-    local::Ports ports(int ordinal) const;
+    machine::Ports ports(int ordinal) const;
     int client_port(int ordinal) const { return ports(ordinal).client; }
     peer::Address peer_address(int ordinal) const;  // where its agent accepts reports
     std::filesystem::path etcd() const { return etcd_; }
@@ -122,7 +122,7 @@ class Cluster {
     std::filesystem::path etcd_;
     TempDir dir_;
     TempDir programs_;
-    local::Layout layout_;
+    machine::Layout layout_;
     Ports ports_;
     Process up_;
     int desired_ = 0;

@@ -18,7 +18,7 @@ constexpr std::uint16_t range = 100;
 
 bool all_free(std::uint16_t base) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const local::Ports ports = local::ports_of(base, Ordinal{i});
+        const machine::Ports ports = machine::ports_of(base, Ordinal{i});
         for (const std::uint16_t port : {ports.client, ports.peer, ports.metrics, ports.agent})
             if (!test::port_is_unused(port)) return false;
     }
@@ -31,7 +31,7 @@ Ports::Ports() {
     const std::filesystem::path dir = "/tmp/quorate-e2e-ports";
     std::filesystem::create_directories(dir);
     for (std::uint16_t base = first; base < last; base = static_cast<std::uint16_t>(base + range)) {
-        auto lock = local::FileLock::attempt(dir / std::to_string(base));
+        auto lock = machine::FileLock::attempt(dir / std::to_string(base));
         if (!lock || !all_free(base)) continue;
         base_ = base;
         lock_ = std::move(*lock);

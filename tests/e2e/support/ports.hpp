@@ -16,7 +16,7 @@ class Ports {
 
   private:
     std::uint16_t base_ = 0;
-    std::optional<local::FileLock> lock_;
+    std::optional<machine::FileLock> lock_;
 };
 
 }  // namespace quorate::e2e

@@ -38,13 +38,13 @@ struct Problems : testing::Test {
     nlohmann::json merged() const {
         std::vector<nlohmann::json> reported;
         for (const State& state : agents) {
-            host::StatusExtras extras;
+            agent::StatusExtras extras;
             for (const auto& [ordinal, probe] : state.facts.probes)
                 extras.latest[ordinal.value] = probe.status;
             extras.disk_stalls = stalled.contains(state.facts.settings.self.value);
             if (extras.disk_stalls)
                 extras.problems = {{.what = "no disk", .step = "mend it", .unready = "DiskHangs"}};
-            reported.push_back(nlohmann::json::parse(host::status_json(state, extras)));
+            reported.push_back(nlohmann::json::parse(agent::status_json(state, extras)));
         }
         if (!causes.empty()) reported[0]["self"]["problems"] = causes;
         return merge({}, reported);
@@ -213,7 +213,7 @@ TEST_F(Problems, AClusterIsNotPausedWhileASilentAgentRuns) {
 TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
     nlohmann::json problems;
     const auto add = [&](std::uint32_t replica, Span since, const char* what, const char* step) {
-        problems.push_back(host::finding_json(
+        problems.push_back(agent::finding_json(
             {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", step}));
     };
     add(0, seconds(9), "shared", "restart 0");
@@ -231,7 +231,7 @@ TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
 TEST_F(Problems, CommandsAreSpelledForKubectl) {
     Settings settings;
     settings.home = "prod/db";
-    const host::Prompt prompt = host::prompt_of(settings);
+    const agent::Prompt prompt = agent::prompt_of(settings);
     EXPECT_EQ(typed_at(prompt, {"quorate", "log", "--replica", "1"}),
               "kubectl quorate log db --namespace prod --replica 1");
     EXPECT_EQ(typed_at(prompt, {"quorate", "scale", "3"}),
@@ -241,10 +241,10 @@ TEST_F(Problems, CommandsAreSpelledForKubectl) {
 
 TEST_F(Problems, OneThatLastsIsAnnouncedOnce) {
     const Finding one{Topic::replica, Ordinal{1}, {}, "what", "doing", "step", {"quorate", "log"}};
-    host::Announcer announcer;
+    agent::Announcer announcer;
     Instant at = test::now;
     const auto later = [&](const std::vector<Finding>& findings) {
-        at = at + host::Announcer::patience;
+        at = at + agent::Announcer::patience;
         return announcer.news(findings, {}, at);
     };
     for (int time = 0; time < 2; ++time) {

@@ -352,7 +352,7 @@ TEST(KubectlMembers, AMissingListIsNoDifference) {
 // --- Policy --------------------------------------------------------------------------------------
 
 TEST(KubectlPolicy, WhatIsMadeAgainIsTheSameButForThePolicyAndTheApisOwnFields) {
-    const Json object = made_again(statefulset, "Parallel");
+    const Json object = recreated(statefulset, "Parallel");
     EXPECT_EQ(object["spec"], Json({{"replicas", 3}, {"podManagementPolicy", "Parallel"}}));
     EXPECT_EQ(object["metadata"], Json({{"name", "db"},
                                         {"namespace", "prod"},

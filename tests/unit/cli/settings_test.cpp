@@ -11,7 +11,7 @@
 #include "tests/support/text_of.hpp"
 #include "tools/quorate/setup.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 std::string why(const Result<void>& result) { return result ? "" : result.error().what; }
@@ -204,4 +204,4 @@ TEST(SettingsPage, ListsEveryKeyWithItsDefault) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

@@ -8,7 +8,7 @@
 
 #include "tools/quorate/print/render.hpp"
 
-namespace quorate::host {
+namespace quorate::agent {
 namespace {
 
 using Json = nlohmann::json;
@@ -266,4 +266,4 @@ TEST(Status, BytesThatAreNoTextDoNotHurt) {
 }
 
 }  // namespace
-}  // namespace quorate::host
+}  // namespace quorate::agent

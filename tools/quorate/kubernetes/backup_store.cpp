@@ -38,9 +38,9 @@ Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::str
     const auto config = cluster.get({"configmap", cluster.name() + "-config"});
     const bool names_a_pod = place.starts_with(store::in_pod);
     if (!config && !names_a_pod) return tl::unexpected(config.error());
-    const host::BackupSettings backup =
-        host::parse_backup_settings(text_field(config.value_or(Json()), "/data/backup.json"), {})
-            .value_or(host::BackupSettings());
+    const agent::BackupSettings backup =
+        agent::parse_backup_settings(text_field(config.value_or(Json()), "/data/backup.json"), {})
+            .value_or(agent::BackupSettings());
     const bool is_the_backup = directory_of_store(backup.store) == directory_of_store(place);
     if (is_the_backup && !backup.pod.empty()) return pod_of_backup(cluster);
     if (!is_the_backup && !names_a_pod) return std::optional<Pod>();

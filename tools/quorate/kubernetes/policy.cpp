@@ -33,7 +33,7 @@ bool is_owned(const Json& pod, const std::string& owner) {
 
 }  // namespace
 
-Json made_again(const Json& statefulset, const std::string& policy) {
+Json recreated(const Json& statefulset, const std::string& policy) {
     Json object = statefulset;
     object.erase("status");
     Json& metadata = object["metadata"];

@@ -12,7 +12,7 @@ namespace quorate::cli::kubectl {
 
 // The object to create: without the fields that the API server writes, and with this policy if one
 // is given.
-nlohmann::json made_again(const nlohmann::json& statefulset, const std::string& policy = {});
+nlohmann::json recreated(const nlohmann::json& statefulset, const std::string& policy = {});
 
 // A token for this version of the StatefulSet (uid, resourceVersion) and this policy alone.
 std::string policy_token(const nlohmann::json& statefulset, const std::string& policy);

@@ -48,7 +48,7 @@ Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments) {
         return fail(Exit::refused, "the token does not match the current plan; run " +
                                        cluster.command("policy " + arguments.policy) + " again");
     const auto replacement =
-        prepare_replacement(cluster, made_again(cluster.statefulset(), policy), arguments.save);
+        prepare_replacement(cluster, recreated(cluster.statefulset(), policy), arguments.save);
     return replacement ? replace_statefulset(cluster, *replacement, *wait) : replacement.error();
 }
 

@@ -61,7 +61,7 @@ class Resize {
         if (*replacement)
             if (const Exit done = replace(**replacement); done != Exit::ok) return done;
         if (const Exit done = restart_pods(); done != Exit::ok) return done;
-        const Bytes quota = std::min(host::quota_of_claim(size_), host::largest_quota(size_));
+        const Bytes quota = std::min(agent::quota_of_claim(size_), agent::largest_quota(size_));
         std::cout << cluster_.name() << " now has volumes of " << arguments_.storage
                   << ". etcd's quota is now at most " << render_size(quota.value)
                   << ", unless extraArgs sets --quota-backend-bytes.\nUpdate your values file: "
@@ -78,7 +78,7 @@ class Resize {
             return tl::unexpected(
                 fail(Exit::refused, cluster_.name() + " was not resized: " + why));
         };
-        Json object = made_again(cluster_.statefulset());
+        Json object = recreated(cluster_.statefulset());
         Json* claim = data_template_in(object);
         if (claim == nullptr) return refuse("it has no volume claim template named data");
         const Bytes before = size_at(*claim, requested_storage);
@@ -152,7 +152,7 @@ class Resize {
     Exit replace(const Replacement& replacement) const {
         const auto now = Cluster::find(arguments_);
         if (!now) return now.error();
-        if (made_again(now->statefulset()) != made_again(cluster_.statefulset()))
+        if (recreated(now->statefulset()) != recreated(cluster_.statefulset()))
             return fail(Exit::refused,
                         "the StatefulSet was changed in the meantime; repeat this command");
         return replace_statefulset(*now, replacement, wait_);

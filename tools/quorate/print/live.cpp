@@ -75,7 +75,7 @@ std::vector<std::string> split(const std::string& text) {
 
 }  // namespace
 
-Live::Live(local::Layout layout) : layout_(std::move(layout)) {
+Live::Live(machine::Layout layout) : layout_(std::move(layout)) {
     terminal_ = ::isatty(STDOUT_FILENO) == 1;
     const char* plain = std::getenv("NO_COLOR");  // no-color.org: set and not empty
     const char* kind = std::getenv("TERM");

@@ -20,7 +20,7 @@ namespace quorate::cli {
 
 class Live {
   public:
-    explicit Live(local::Layout layout);
+    explicit Live(machine::Layout layout);
     Live(const Live&) = delete;
     Live& operator=(const Live&) = delete;
     ~Live();  // ends its threads; the terminal is left as it was
@@ -41,7 +41,7 @@ class Live {
     void add(const std::string& line);
     std::string frame(const std::string& status) const;
 
-    local::Layout layout_;
+    machine::Layout layout_;
     bool terminal_ = false;
     bool colour_ = false;
     std::mutex mutex_;

@@ -30,7 +30,7 @@ Result<api::Explained> explained(EventSeq seq, std::string_view bytes) {
     const auto decision = wire::decode_decision(known.decision);
     if (const auto* error = std::get_if<wire::WireError>(&decision))
         return unreadable(seq, error->what);
-    return host::explained_of(std::get<Event>(event), std::get<Decision>(decision));
+    return agent::explained_of(std::get<Event>(event), std::get<Decision>(decision));
 }
 
 // Of a retry only the newest round is kept: the attempt and its refusal.

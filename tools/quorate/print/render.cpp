@@ -77,7 +77,7 @@ bool is_among_problems(const Json& member, const std::string& trouble) {
 // because the output ends with the step to take first.
 std::vector<std::vector<Json>> by_cause(const Json& problems) {
     const auto cause = [](const Json& problem) {
-        const Finding one = host::finding_in(problem);
+        const Finding one = agent::finding_in(problem);
         return std::tuple(one.replica.has_value(), one.what, one.doing);
     };
     std::vector<std::vector<Json>> groups;
@@ -96,21 +96,21 @@ std::vector<std::vector<Json>> by_cause(const Json& problems) {
 
 // Gives the earliest time that is known.
 std::string shared_headline(const std::vector<Json>& alike) {
-    Finding first = host::finding_in(alike.front());
-    if (!first.replica) return host::headline_of(first);
+    Finding first = agent::finding_in(alike.front());
+    if (!first.replica) return agent::headline_of(first);
     std::vector<Ordinal> replicas;
     for (const Json& problem : alike) {
-        const Finding one = host::finding_in(problem);
+        const Finding one = agent::finding_in(problem);
         replicas.push_back(*one.replica);
         if (one.since != Instant{} && (first.since == Instant{} || one.since < first.since))
             first.since = one.since;
     }
-    return host::headline_of(first, named(replicas));
+    return agent::headline_of(first, named(replicas));
 }
 
 std::string next_steps(const std::vector<Json>& alike) {
     const auto step_of = [](const Json& problem) {
-        return problem.value("next_step", host::next_step_of(host::finding_in(problem), {}));
+        return problem.value("next_step", agent::next_step_of(agent::finding_in(problem), {}));
     };
     const std::string first = step_of(alike.front());
     if (std::ranges::all_of(alike, [&](const Json& one) { return step_of(one) == first; }))
@@ -145,13 +145,14 @@ std::string backup_progress(const Json& backup) {
 
 void spell_steps(Json& problems, const std::string& statefulset, const std::string& flags) {
     for (Json& problem : problems)
-        problem["next_step"] = host::next_step_of(host::finding_in(problem), {statefulset, flags});
+        problem["next_step"] =
+            agent::next_step_of(agent::finding_in(problem), {statefulset, flags});
 }
 
 std::string render_problems(const Json& problems, Colour colour) {
     std::string text;
     for (const std::vector<Json>& alike : by_cause(problems)) {
-        const Finding one = host::finding_in(alike.front());
+        const Finding one = agent::finding_in(alike.front());
         text += "\n" +
                 painted(shared_headline(alike), one.topic == Topic::work ? "33" : "31", colour) +
                 "\n";

@@ -26,7 +26,7 @@ namespace quorate::cli {
 
 using Json = nlohmann::json;
 
-std::vector<Ordinal> reachable(const local::Layout& layout) {
+std::vector<Ordinal> reachable(const machine::Layout& layout) {
     std::vector<Ordinal> ordinals;
     std::error_code error;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
@@ -34,7 +34,7 @@ std::vector<Ordinal> reachable(const local::Layout& layout) {
     return ordinals;
 }
 
-std::vector<Json> ask_status(const local::Layout& layout, Span deadline) {
+std::vector<Json> ask_status(const machine::Layout& layout, Span deadline) {
     // In parallel: agents that hang delay this by one deadline, not by one each.
     std::vector<std::future<Result<std::string>>> asked;
     for (const Ordinal ordinal : reachable(layout))
@@ -68,7 +68,7 @@ std::string host_in(const std::string& url) {
     return url.substr(from + 3, url.rfind(':') - from - 3);
 }
 
-Json pod_status(const local::Layout& layout) {
+Json pod_status(const machine::Layout& layout) {
     std::vector<Json> answers = ask_status(layout);
     // The backup's pod has no agent. This Service leads to any of them.
     if (const char* agents = std::getenv("QUORATE_AGENTS"); agents != nullptr && answers.empty())
@@ -84,22 +84,22 @@ Json pod_status(const local::Layout& layout) {
 }
 
 // Empty: there is no backup, or a replica holds data that it would replace.
-std::string command_of_backup(const local::Layout& layout) {
-    const auto backup = host::read_backup_settings(backup_settings_file(layout));
+std::string command_of_backup(const machine::Layout& layout) {
+    const auto backup = agent::read_backup_settings(backup_settings_file(layout));
     if (!backup || !*backup || !(*backup)->enabled || !check_volumes_are_empty(layout)) return "";
     return command_to_begin_again(layout, (*backup)->store) +
            (is_encrypted(**backup) ? " --identity PRIVATE-KEY-FILE" : "");
 }
 
 // While no agent answers, the file still says whether there is a backup.
-void complete_backup(Json& backup, const local::Layout& layout) {
+void complete_backup(Json& backup, const machine::Layout& layout) {
     if (backup["state"] == "unknown")
-        if (const auto read = host::read_backup_settings(backup_settings_file(layout))) {
-            const host::BackupSettings settings = read->value_or(host::BackupSettings());
-            backup = host::backup_json({.known = true,
-                                        .store = settings.enabled ? settings.store : "",
-                                        .continuous = settings.continuous,
-                                        .encrypted = is_encrypted(settings)});
+        if (const auto read = agent::read_backup_settings(backup_settings_file(layout))) {
+            const agent::BackupSettings settings = read->value_or(agent::BackupSettings());
+            backup = agent::backup_json({.known = true,
+                                         .store = settings.enabled ? settings.store : "",
+                                         .continuous = settings.continuous,
+                                         .encrypted = is_encrypted(settings)});
             backup.erase("running");
             backup["replica"] = nullptr;
         }
@@ -108,7 +108,7 @@ void complete_backup(Json& backup, const local::Layout& layout) {
 }
 
 // A printed command must work as it stands, and only this program knows the directory.
-void complete_next_step(Json& parked, const local::Layout& layout) {
+void complete_next_step(Json& parked, const machine::Layout& layout) {
     if (!parked.is_object() || layout.root() == default_dir()) return;
     std::string step = parked.value("next_step", "");
     constexpr std::string_view any_snapshot = "a snapshot (quorate up --from)";
@@ -124,7 +124,7 @@ void complete_next_step(Json& parked, const local::Layout& layout) {
 
 // An agent whose disk fails can neither run nor log why. Only its absence makes it safe to touch
 // that disk: on one that hangs, the agent would still be there.
-void name_failing_disk(Json& problem, const local::Layout& layout, const Known& known) {
+void name_failing_disk(Json& problem, const machine::Layout& layout, const Known& known) {
     if (problem["topic"] != "agent") return;
     const Ordinal replica{problem["replica"].get<std::uint32_t>()};
     if (std::ranges::count(known.agents, replica) > 0) return;
@@ -154,14 +154,14 @@ std::vector<Json> ask_pages(const Json& own) {
     return answers;
 }
 
-Json cluster_status(const local::Layout& layout) {
+Json cluster_status(const machine::Layout& layout) {
     if (is_pod(layout)) return pod_status(layout);
     Known known;
-    if (const auto desired = local::read_desired(layout.desired()); desired && *desired)
+    if (const auto desired = machine::read_desired(layout.desired()); desired && *desired)
         known.desired = (*desired)->replicas;
-    if (const auto holder = local::Lease(layout.lease(), Ordinal{0}).holder(); holder)
+    if (const auto holder = machine::Lease(layout.lease(), Ordinal{0}).holder(); holder)
         known.authority = *holder;
-    if (const auto record = local::read_record(layout.record()); record) known.record = *record;
+    if (const auto record = machine::read_record(layout.record()); record) known.record = *record;
     std::error_code error;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))

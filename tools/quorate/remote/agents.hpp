@@ -16,14 +16,14 @@ inline constexpr Span ask_deadline = seconds(2);
 
 // The status of every agent that has a socket here and answers. A replica that does not run causes
 // no delay.
-std::vector<nlohmann::json> ask_status(const local::Layout& layout, Span deadline = ask_deadline);
+std::vector<nlohmann::json> ask_status(const machine::Layout& layout, Span deadline = ask_deadline);
 
 // In a pod: the status of the agents in the other pods, from their page /status. `own`: the answer
 // of this pod's agent, which lists the other replicas.
 std::vector<nlohmann::json> ask_pages(const nlohmann::json& own);
 
 // The status of the whole cluster, merged from all answers (merge.hpp).
-nlohmann::json cluster_status(const local::Layout& layout);
+nlohmann::json cluster_status(const machine::Layout& layout);
 
 // Whether the etcd of this agent trusts other authorities than these fingerprints. `self`: the
 // agent's own part of its status. False when no etcd runs, or when it does not use TLS.
@@ -34,6 +34,6 @@ bool trusts_others(const nlohmann::json& self, std::vector<std::string> trusted)
 bool next_may_start(const std::string& status);
 
 // Replicas that have a socket.
-std::vector<Ordinal> reachable(const local::Layout& layout);
+std::vector<Ordinal> reachable(const machine::Layout& layout);
 
 }  // namespace quorate::cli

@@ -32,8 +32,8 @@ class Progress {
     void show(const Target& target, const nlohmann::json& status) {
         if (Clock::now() < next_) return;
         for (const nlohmann::json& problem : status["problems"]) {
-            const Finding one = host::finding_in(problem);
-            const std::string line = "waiting: " + host::headline_of(one) +
+            const Finding one = agent::finding_in(problem);
+            const std::string line = "waiting: " + agent::headline_of(one) +
                                      (one.topic == Topic::work ? "; Quorate " + one.doing : "");
             if (!shown_.insert(line).second) continue;
             // Most problems pass by themselves, as in any restart, and need no next step.
@@ -56,7 +56,7 @@ Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::
                   Span timeout) {
     std::string line = "not " + awaited.state;
     if (awaited.replicas) line += " with " + std::to_string(*awaited.replicas) + " replicas";
-    line += " after " + host::to_text(timeout) + ": phase is " + plain_text(status["phase"]) +
+    line += " after " + agent::to_text(timeout) + ": phase is " + plain_text(status["phase"]) +
             ", desired " + plain_text(status["desired"]) + ", ready:";
     const std::size_t before = line.size();
     for (const auto& member : status["members"])
@@ -82,7 +82,7 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
     return status["phase"] == awaited.state;
 }
 
-Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout) {
+Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout) {
     Target target(layout);
     return await(target, awaited, timeout);
 }

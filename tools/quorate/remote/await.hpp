@@ -28,6 +28,6 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status);
 // Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended. After a few seconds it prints to stderr what it is waiting for.
 Exit await(Target& target, const Awaited& awaited, Span timeout);
-Exit await(const local::Layout& layout, const Awaited& awaited, Span timeout);
+Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout);
 
 }  // namespace quorate::cli

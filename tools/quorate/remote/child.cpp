@@ -109,7 +109,7 @@ Result<Ran> run(const Child& child, Span deadline) {
     const bool ended = ends_in_time(pid, deadline);
     if (!ended) ::kill(pid, SIGKILL);
     const int status = reap(pid);
-    if (!ended) return unavailable("timed out after " + host::to_text(deadline), program);
+    if (!ended) return unavailable("timed out after " + agent::to_text(deadline), program);
     return Ran{status, out.content(), err.content()};
 }
 

@@ -39,7 +39,7 @@ namespace {
 constexpr Span stall_max = seconds(10);
 
 // A busy disk makes the only member unready for a moment, which is no reason to refuse a command.
-nlohmann::json after_a_stall(const local::Layout& layout, nlohmann::json status) {
+nlohmann::json after_a_stall(const machine::Layout& layout, nlohmann::json status) {
     const Instant deadline = clock::since_boot() + stall_max;
     while (std::ranges::none_of(status["members"], serves_quorate) &&
            std::ranges::any_of(status["members"], disk_stalls) && clock::since_boot() < deadline) {
@@ -49,7 +49,7 @@ nlohmann::json after_a_stall(const local::Layout& layout, nlohmann::json status)
     return status;
 }
 
-Result<ServingMember> ready_member(const local::Layout& layout, const nlohmann::json& first_seen,
+Result<ServingMember> ready_member(const machine::Layout& layout, const nlohmann::json& first_seen,
                                    bool leads) {
     const nlohmann::json status = after_a_stall(layout, first_seen);
     const nlohmann::json* found = nullptr;
@@ -129,7 +129,7 @@ Result<ServingMember> member_of_db(const revisions::Origin& origin, const fs::pa
 
 }  // namespace
 
-std::string cluster_name(const local::Layout& layout) {
+std::string cluster_name(const machine::Layout& layout) {
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
     std::error_code error;  // through a link it is the same cluster
@@ -137,8 +137,8 @@ std::string cluster_name(const local::Layout& layout) {
     return host.data() + (":" + (error ? layout.root() : real).string());
 }
 
-BackupOwner former_owner(const local::Layout& layout) {
-    const auto record = local::read_record(layout.record());
+BackupOwner former_owner(const machine::Layout& layout) {
+    const auto record = machine::read_record(layout.record());
     if (!record || !*record) return {};
     return {(*record)->lineage, (*record)->epoch, (*record)->cluster_id, cluster_name(layout),
             pki::public_signing_key(layout.pki() / pki::signing_key_file).value_or("")};
@@ -161,11 +161,11 @@ Result<revisions::Protection> protection_of(const ServingMember& member,
     return protection;
 }
 
-Result<ServingMember> serving_member(const local::Layout& layout, const nlohmann::json& status) {
+Result<ServingMember> serving_member(const machine::Layout& layout, const nlohmann::json& status) {
     return ready_member(layout, status, false);
 }
 
-Result<ServingMember> leading_member(const local::Layout& layout, const nlohmann::json& status) {
+Result<ServingMember> leading_member(const machine::Layout& layout, const nlohmann::json& status) {
     return ready_member(layout, status, true);
 }
 
@@ -229,7 +229,7 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
             data);
     if (!member) return member;
     revisions::Origin& origin = member->origin;
-    const local::Layout home = home_at(home_at(data).root().parent_path());
+    const machine::Layout home = home_at(home_at(data).root().parent_path());
     origin.etcd_cluster = log->cluster;
     origin.lineage = Lineage{timeline_text(origin.etcd_cluster)};
     origin.member = data.filename();
@@ -253,17 +253,17 @@ Result<ServingMember> member_of_copy(const std::string& etcd, const fs::path& sc
     if (auto kept = disk::commit_whole_log(scratch / "data" / "member" / "wal"); !kept)
         return tl::unexpected(kept.error());
     // Without certificates every user of the machine could read the Secrets meanwhile.
-    if (auto made = pki::ensure_pki(scratch / "pki", host::names_on_one_machine); !made)
+    if (auto made = pki::ensure_pki(scratch / "pki", agent::names_on_one_machine); !made)
         return tl::unexpected(made.error());
-    auto started = host::PrivateEtcd::start({program->path,
-                                             scratch / "data",
-                                             scratch / "etcd.log",
-                                             "snapshot",
-                                             scratch / "pki",
-                                             {"--force-new-cluster"}},
-                                            deadline);
+    auto started = agent::PrivateEtcd::start({program->path,
+                                              scratch / "data",
+                                              scratch / "etcd.log",
+                                              "snapshot",
+                                              scratch / "pki",
+                                              {"--force-new-cluster"}},
+                                             deadline);
     if (!started) return tl::unexpected(started.error());
-    std::shared_ptr<host::PrivateEtcd> runs = std::move(*started);
+    std::shared_ptr<agent::PrivateEtcd> runs = std::move(*started);
     revisions::Origin origin;
     origin.etcd_version = to_text(program->version);
     const auto answer = runs->client().hash(Revision{1}, deadline);  // a snapshot needs the same

@@ -27,12 +27,12 @@ struct ServingMember {
 };
 
 // HOST:DIRECTORY, as the backups of the cluster in this directory name it.
-std::string cluster_name(const local::Layout& layout);
+std::string cluster_name(const machine::Layout& layout);
 
 // Whose the backups of this member are.
 BackupOwner backup_owner(const ServingMember& member);
 // The same by the files of a directory where no member serves; without a lineage if it is new.
-BackupOwner former_owner(const local::Layout& layout);
+BackupOwner former_owner(const machine::Layout& layout);
 
 // For what is backed up from this member. `recipients`: the values of --encrypt-to, which may be
 // the word "none". Refused: the signing key is damaged.
@@ -42,9 +42,9 @@ Result<revisions::Protection> protection_of(const ServingMember& member,
 // `status`: of the cluster; it is fetched again for up to 10 s if a stalled disk is all that keeps
 // a member from being ready. Refused: no member serves.
 // The first one that is ready.
-Result<ServingMember> serving_member(const local::Layout& layout, const nlohmann::json& status);
+Result<ServingMember> serving_member(const machine::Layout& layout, const nlohmann::json& status);
 // The leader, for one that writes much; a follower while there is none.
-Result<ServingMember> leading_member(const local::Layout& layout, const nlohmann::json& status);
+Result<ServingMember> leading_member(const machine::Layout& layout, const nlohmann::json& status);
 
 // Any etcd by its address, such as the client service of a release in Kubernetes. `keys`: a
 // directory with ca.crt and either client.crt and client.key, or ca.key, which then signs such a

@@ -15,7 +15,7 @@ namespace quorate::cli {
 namespace {
 
 // In a pod only its own replica is at hand.
-std::vector<kubectl::Pod> replicas_at_hand(const local::Layout& layout) {
+std::vector<kubectl::Pod> replicas_at_hand(const machine::Layout& layout) {
     const std::string pod = read_file(layout.pod()).value_or(std::nullopt).value_or("");
     const auto own = parse_replica_name(pod.substr(0, pod.find('\n')));
     std::vector<kubectl::Pod> found;
@@ -44,7 +44,7 @@ void TargetArguments::add_format(const Verb& verb, kubectl::Formats formats) {
 }
 
 tl::expected<Target, Exit> Target::find(const TargetArguments& arguments, Needs needs) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     Target target(layout);
     std::string name = is_pod(layout) ? "this pod" : layout.root().string();
     if (arguments.reach == Reach::by_kubectl) {

@@ -27,16 +27,16 @@ class Target {
     enum class Needs { files, agents };
     // On failure prints the error and returns the exit code.
     static tl::expected<Target, Exit> find(const TargetArguments& arguments, Needs needs);
-    explicit Target(local::Layout layout) : home_(std::move(layout)) {}
+    explicit Target(machine::Layout layout) : home_(std::move(layout)) {}
 
     // Exactly one of these has a value.
-    const std::optional<local::Layout>& home() const { return home_; }
+    const std::optional<machine::Layout>& home() const { return home_; }
     const std::optional<kubectl::Cluster>& cluster() const { return cluster_; }
 
     std::vector<kubectl::Pod> replicas() const;
     // Asks these replicas in parallel: locally by calling `here`, through kubectl by running
     // `in_pod`, a command of quorate that prints the same.
-    using Here = std::function<Result<std::string>(const local::Layout&, Ordinal)>;
+    using Here = std::function<Result<std::string>(const machine::Layout&, Ordinal)>;
     std::vector<Reply> ask(const kubectl::Words& in_pod, const Here& here) const;
 
     // The merged status (merge.hpp) as it is now, also of pods that were created since `find`.
@@ -52,7 +52,7 @@ class Target {
   private:
     explicit Target(kubectl::Cluster found) : cluster_(std::move(found)) {}
 
-    std::optional<local::Layout> home_;
+    std::optional<machine::Layout> home_;
     std::optional<kubectl::Cluster> cluster_;
     std::optional<std::uint32_t> only_;
 };

@@ -24,9 +24,9 @@ struct BackupArguments {
 };
 
 // The next `up` applies quorate.yaml again, and would undo the change without a word.
-Result<void> check_against_config(const local::Layout& layout, const BackupChange& change) {
-    host::Choices choices;
-    if (auto read = host::set_from_yaml(choices, layout.config()); !read) return read;
+Result<void> check_against_config(const machine::Layout& layout, const BackupChange& change) {
+    agent::Choices choices;
+    if (auto read = agent::set_from_yaml(choices, layout.config()); !read) return read;
     const BackupChange file = backup_change_of(choices);
     const auto differs = [](const auto& one, const auto& other) {
         return !one.empty() && !other.empty() && one != other;
@@ -47,7 +47,7 @@ Result<void> check_against_config(const local::Layout& layout, const BackupChang
     return {};
 }
 
-Result<void> check_backup_home(const local::Layout& layout, const BackupChange& change) {
+Result<void> check_backup_home(const machine::Layout& layout, const BackupChange& change) {
     if (auto machine = must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade");
         !machine)
         return machine;
@@ -57,7 +57,7 @@ Result<void> check_backup_home(const local::Layout& layout, const BackupChange& 
 }
 
 // A machine was lost, and a script sets up the new one as it did the old one.
-Result<void> check_not_empty_beside(const local::Layout& layout, const BackupPlan& plan) {
+Result<void> check_not_empty_beside(const machine::Layout& layout, const BackupPlan& plan) {
     const nlohmann::json status = cluster_status(layout);
     const auto has_data = [](const nlohmann::json& member) {
         return number_field(member, "/revision") > 1;
@@ -71,7 +71,7 @@ Result<void> check_not_empty_beside(const local::Layout& layout, const BackupPla
 }
 
 Exit change_backup(const BackupArguments& arguments, const BackupChange& change) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto fine = check_backup_home(layout, change); !fine)
         return fail(Exit::usage, fine.error());
     const auto plan = plan_backup(layout, change);

@@ -36,7 +36,7 @@ struct CertificatesArguments : TargetArguments {
     const char* step_flag() const { return reach == Reach::locally ? "--timeout" : "--wait"; }
 };
 
-fs::path certificates_in_home(const local::Layout& layout) {
+fs::path certificates_in_home(const machine::Layout& layout) {
     return is_pod(layout) ? fs::path(pod_pki_dir) : layout.pki();
 }
 
@@ -59,13 +59,13 @@ std::string for_clients_of(const fs::path& dir) {
            (dir / "ca.key").string() + "\nrestart clients that read these files only at startup\n";
 }
 
-std::string rotation_of(const local::Layout& layout, const char* flags) {
+std::string rotation_of(const machine::Layout& layout, const char* flags) {
     return std::string("quorate certificates rotate ") + flags + in_dir(layout);
 }
 
 class OnOneMachine final : public AuthorityPlace {
   public:
-    OnOneMachine(local::Layout layout, Span timeout)
+    OnOneMachine(machine::Layout layout, Span timeout)
         : layout_(std::move(layout)), timeout_(timeout) {}
 
     Result<pki::Authority> read() override {
@@ -125,11 +125,11 @@ class OnOneMachine final : public AuthorityPlace {
   private:
     bool runs() const { return running_up(layout_).has_value() && replicas() > 0; }
     std::uint32_t replicas() const {
-        const auto desired = local::read_desired(layout_.desired());
+        const auto desired = machine::read_desired(layout_.desired());
         return desired && *desired ? (*desired)->replicas : 0;
     }
 
-    const local::Layout layout_;
+    const machine::Layout layout_;
     const Span timeout_;
 };
 
@@ -277,7 +277,7 @@ Exit list(const CertificatesArguments& arguments) {
     const auto target = Target::find(arguments, Target::Needs::files);
     if (!target) return target.error();
     if (target->cluster()) return list_in_pods(*target->cluster(), arguments);
-    const local::Layout& layout = *target->home();
+    const machine::Layout& layout = *target->home();
     const fs::path dir = certificates_in_home(layout);
     const auto found = listing_of(dir);
     if (!found) return fail(Exit::failed, found.error());
@@ -313,7 +313,7 @@ Exit rotate(const CertificatesArguments& arguments) {
             << std::endl;
         return Exit::ok;
     }
-    const local::Layout& layout = *target->home();
+    const machine::Layout& layout = *target->home();
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (arguments.authority) {
         if (auto machine =

@@ -19,14 +19,14 @@ namespace {
 constexpr Span margin = seconds(30);  // on top of the agents' grace period
 constexpr Span quiet_for = seconds(5);
 
-Span patience_of(const local::Layout& layout) {
+Span patience_of(const machine::Layout& layout) {
     const auto setup = read_setup(layout.setup());
-    const host::Choices choices = setup && *setup ? (*setup)->choices : host::Choices();
+    const agent::Choices choices = setup && *setup ? (*setup)->choices : agent::Choices();
     return choices.grace_period + margin;
 }
 
 // An agent or an etcd whose disk hangs cannot even be killed.
-void print_what_remains(const local::Layout& layout) {
+void print_what_remains(const machine::Layout& layout) {
     std::vector<Ordinal> running;
     std::string causes;
     for (const nlohmann::json& answer : ask_status(layout)) {
@@ -44,7 +44,7 @@ void print_what_remains(const local::Layout& layout) {
 }
 
 // `up` releases the lock when it and all its agents have ended.
-bool gone_in_time(const local::Layout& layout, pid_t pid, Span patience) {
+bool gone_in_time(const machine::Layout& layout, pid_t pid, Span patience) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(patience.us);
     while (running_up(layout) == pid) {
         if (std::chrono::steady_clock::now() >= deadline) return false;
@@ -54,7 +54,7 @@ bool gone_in_time(const local::Layout& layout, pid_t pid, Span patience) {
 }
 
 Exit down(const std::string& dir) {
-    const local::Layout layout = home_at(dir);
+    const machine::Layout layout = home_at(dir);
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0");
         !machine)
         return fail(Exit::usage, machine.error());

@@ -91,7 +91,7 @@ Exit explain(const ExplainArguments& arguments) {
     kubectl::Words in_pod{"quorate", "explain", "--output", "json"};
     if (arguments.event) in_pod.insert(in_pod.end(), {"--event", std::to_string(*arguments.event)});
     if (arguments.last) in_pod.insert(in_pod.end(), {"--last", std::to_string(*arguments.last)});
-    const auto replies = target->ask(in_pod, [&](const local::Layout& layout, Ordinal replica) {
+    const auto replies = target->ask(in_pod, [&](const machine::Layout& layout, Ordinal replica) {
         return decisions_as_json(is_pod(layout) ? pod_journal_dir : layout.journal(replica),
                                  replica, arguments);
     });

@@ -100,19 +100,19 @@ class MetricsPage {
     std::thread thread_;
 };
 
-Result<local::FileLock> lock_spool(const std::filesystem::path& directory) {
+Result<machine::FileLock> lock_spool(const std::filesystem::path& directory) {
     if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
-    auto lock = local::FileLock::attempt(directory);
+    auto lock = machine::FileLock::attempt(directory);
     // After a change of the leader the program before this one still writes its last changes.
     for (unsigned i = 0; !lock && i <= last_write_seconds; ++i) {
         std::this_thread::sleep_for(std::chrono::seconds(1));  // a lock sends no event
-        lock = local::FileLock::attempt(directory);
+        lock = machine::FileLock::attempt(directory);
     }
     return lock;
 }
 
 // $TMPDIR is often small, or in memory, and so is the directory of an agent in a pod.
-fs::path workplace_of(const FollowArguments& arguments, const local::Layout& layout) {
+fs::path workplace_of(const FollowArguments& arguments, const machine::Layout& layout) {
     std::error_code error;  // then the first use names the place
     if (!arguments.workplace.empty()) return fs::absolute(arguments.workplace, error);
     if (arguments.endpoint.empty() && !is_pod(layout)) return layout.root();
@@ -135,7 +135,7 @@ Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const bool is_on_machine = arguments.endpoint.empty() && !is_pod(layout);
     FollowReport report(
         {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},

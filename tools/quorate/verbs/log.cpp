@@ -37,7 +37,7 @@ Exit log(const LogArguments& arguments) {
         return fail(Exit::usage, "--replica: is required; each replica has its own log");
     const auto replies =
         target->ask({"quorate", "log", "--last", std::to_string(arguments.last)},
-                    [&](const local::Layout& layout, Ordinal replica) {
+                    [&](const machine::Layout& layout, Ordinal replica) {
                         return end_of_log(is_pod(layout) ? pod_etcd_log : layout.etcd_log(replica),
                                           arguments.last);
                     });

@@ -46,7 +46,7 @@ struct MigrateArguments {
 // --- apply -----------------------------------------------------------------------------------
 
 // Runs `apply` or `abort`.
-Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span timeout,
+Exit drive(const machine::Layout& layout, MigrationState& state, bool aborts, Span timeout,
            const std::string& then = "") {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     auto source = open_source(state.source, scratch.path(), layout.setup());
@@ -63,14 +63,14 @@ Exit drive(const local::Layout& layout, MigrationState& state, bool aborts, Span
 }
 
 // After the switch, by `abort SOURCE` or by hand. False also when the source is gone.
-bool source_is_reopened(const local::Layout& layout, const MigrationState& state) {
+bool source_is_reopened(const machine::Layout& layout, const MigrationState& state) {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     const auto source = open_source(state.source, scratch.path());
     return source && !(*source)->is_closed().value_or(true);
 }
 
 // Only the control plane is left to start, unless the source has been put back into use.
-Exit apply_when_done(const local::Layout& layout, const MigrationState& state,
+Exit apply_when_done(const machine::Layout& layout, const MigrationState& state,
                      const std::string& then) {
     erase_unused_revision_key(layout);
     if (then.empty()) return fail(Exit::refused, "this migration is already complete");
@@ -82,7 +82,8 @@ Exit apply_when_done(const local::Layout& layout, const MigrationState& state,
 }
 
 // The plan that this token belongs to.
-tl::expected<MigrationState, Exit> planned(const local::Layout& layout, const std::string& token) {
+tl::expected<MigrationState, Exit> planned(const machine::Layout& layout,
+                                           const std::string& token) {
     auto state = read_migration(layout);
     if (!state) return tl::unexpected(fail(Exit::usage, state.error()));
     if (!*state)
@@ -96,20 +97,20 @@ tl::expected<MigrationState, Exit> planned(const local::Layout& layout, const st
 }
 
 // Held by `apply`, so that `abort` ends nothing else.
-std::filesystem::path running_lock(const local::Layout& layout) {
+std::filesystem::path running_lock(const machine::Layout& layout) {
     return layout.cluster() / "migration.lock";
 }
 
 Exit apply(const MigrateArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone)
         return fail(Exit::refused, "another migration or restore of this cluster is running");
-    const auto running = local::FileLock::attempt(running_lock(layout));
+    const auto running = machine::FileLock::attempt(running_lock(layout));
     if (!running) return fail(Exit::refused, running.error());
     auto state = planned(layout, arguments.token);
     if (!state) return state.error();
@@ -126,7 +127,7 @@ Exit apply(const MigrateArguments& arguments) {
 // --- status and abort ------------------------------------------------------------------------
 
 Exit status(const MigrateArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const auto state = read_migration(layout);
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
@@ -155,7 +156,7 @@ Exit status(const MigrateArguments& arguments) {
 }
 
 Exit explain_migration(const MigrateArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const auto state = read_migration(layout);
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) return fail(Exit::usage, layout.root().string() + ": no migration found");
@@ -180,10 +181,10 @@ Exit explain_migration(const MigrateArguments& arguments) {
 }
 
 // Ends the `apply` that runs.
-Result<void> end_running(const local::Layout& layout) {
+Result<void> end_running(const machine::Layout& layout) {
     const std::filesystem::path lock = running_lock(layout);
     for (int tenths_left = 300; tenths_left > 0; --tenths_left) {
-        if (local::FileLock::attempt(lock)) return {};
+        if (machine::FileLock::attempt(lock)) return {};
         const int file = ::open(lock.c_str(), O_RDONLY | O_CLOEXEC);
         const pid_t holder = flock_holder(file);
         ::close(file);
@@ -208,11 +209,11 @@ Exit abort(const MigrateArguments& arguments) {
     if (!arguments.source.place.empty()) return reopen(arguments.source);
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     if (auto ended = end_running(layout); !ended) return fail(Exit::failed, ended.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone)
         return fail(Exit::refused, "another migration or restore of this cluster is running");
     auto found = read_migration(layout);

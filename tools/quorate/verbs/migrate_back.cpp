@@ -67,7 +67,7 @@ Result<void> agree_to_export(const BackArguments& arguments, const ServingMember
 }
 
 Exit back(const BackArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (present(arguments.to))
         return fail(Exit::refused, arguments.to + ": already exists; specify a new file");

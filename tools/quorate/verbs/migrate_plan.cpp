@@ -60,7 +60,7 @@ struct Capacity {
 };
 
 // With the losses that come of putting the copy into the new cluster.
-Result<Trial> with_users(Trial trial, const fs::path& copy, const local::Layout& layout) {
+Result<Trial> with_users(Trial trial, const fs::path& copy, const machine::Layout& layout) {
     const auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup) return refused("is not set up; run quorate up", layout.root());
@@ -80,7 +80,7 @@ Result<Trial> with_users(Trial trial, const fs::path& copy, const local::Layout&
     return trial;
 }
 
-Result<Trial> try_copy(migration::Source& source, const local::Layout& layout) {
+Result<Trial> try_copy(migration::Source& source, const machine::Layout& layout) {
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const Instant began = clock::since_boot();
     if (auto done = source.copy(copy.path()); !done) return tl::unexpected(done.error());
@@ -109,15 +109,15 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 }
 
 // Fails with the next step when the source does not fit.
-Result<Capacity> check_capacity(const local::Layout& layout, const Trial& trial) {
+Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& trial) {
     const auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
-    const auto desired = local::read_desired(layout.desired());
+    const auto desired = machine::read_desired(layout.desired());
     if (!desired) return tl::unexpected(desired.error());
     if (!*setup || !*desired) return refused("is not set up; run quorate up", layout.root());
 
     const std::uint64_t size = trial.survey.size;
-    const std::uint64_t quota = host::quota_in_force((*setup)->choices.etcd_arguments).value;
+    const std::uint64_t quota = agent::quota_in_force((*setup)->choices.etcd_arguments).value;
     if (size > quota)
         return refused("needs " + render_size(size) +
                            " in etcd, and the quota of the new cluster is " + render_size(quota) +
@@ -190,7 +190,7 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
     for (const Loss& loss : trial.losses)
         std::cout << "will give up " << word_of(loss.kind) << ": " << loss.text << "\n";
     if (survey.short_leases > 0)
-        std::cout << "a client uses leases of less than " << host::to_text(migration::short_lease)
+        std::cout << "a client uses leases of less than " << agent::to_text(migration::short_lease)
                   << "; stop it first, or the migration may fail and must be repeated\n";
     for (const std::string& key : survey.too_large)
         std::cout << "this key exceeds etcd's request size limit; it can be read, but not changed: "
@@ -241,13 +241,13 @@ std::string token_of(const MigrationSource& source, const Json& status) {
 }
 
 Exit plan_migration(const PlanArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
         !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone) return fail(Exit::refused, "a migration or restore of this cluster is running");
     const Json status = cluster_status(layout);
     if (const auto target = empty_cluster(layout, status); !target)

@@ -71,7 +71,7 @@ Exit plan(const RecoverArguments& arguments) {
         return print_salvage_plan(*target, arguments);
     const auto replies =
         target->ask({"quorate", "recover", "plan", "--output", "json"},
-                    [](const local::Layout& layout, Ordinal replica) {
+                    [](const machine::Layout& layout, Ordinal replica) {
                         return api::Client(layout.socket(replica)).recover_plan(ask_deadline);
                     });
     const auto status = target->status();
@@ -116,7 +116,7 @@ Exit apply(const RecoverArguments& arguments) {
     if (!target) return target.error();
     const auto replies =
         target->ask({"quorate", "recover", "apply", "--token", arguments.token},
-                    [&](const local::Layout& layout, Ordinal replica) -> Result<std::string> {
+                    [&](const machine::Layout& layout, Ordinal replica) -> Result<std::string> {
                         const auto done = api::Client(layout.socket(replica))
                                               .approve_recovery(arguments.token, approve_deadline);
                         if (!done) return tl::unexpected(done.error());

@@ -59,7 +59,7 @@ Result<void> read_account(const fs::path& path, ReportSources& into) {
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
 std::vector<fs::path> journals_at(const std::string& path) {
-    const local::Layout layout = home_at(path);
+    const machine::Layout layout = home_at(path);
     if (is_pod(layout)) return {pod_journal_dir};
     std::vector<fs::path> found;
     std::error_code error;

@@ -51,7 +51,7 @@ struct RestoreArguments {
     PartialRestoreArguments partial;
 };
 
-Result<RestorePlace> place_of(const local::Layout& layout) {
+Result<RestorePlace> place_of(const machine::Layout& layout) {
     const auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup) return refused("is missing; run quorate up", layout.setup());
@@ -70,7 +70,7 @@ RestoreTime expected_time(const RestorePreview& preview, std::uint32_t replicas)
 }
 
 Exit plan(RestoreArguments arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const auto moment = moment_of(arguments.moment);
     if (!moment) return fail(Exit::usage, moment.error());
     arguments.source.moment = *moment;
@@ -129,7 +129,7 @@ Exit plan(RestoreArguments arguments) {
 }
 
 // 0: no member serves.
-Revision served_revision(const local::Layout& layout) {
+Revision served_revision(const machine::Layout& layout) {
     const auto member = serving_member(layout, cluster_status(layout));
     return member ? member->client->status(ask_deadline).revision : Revision{};
 }
@@ -137,10 +137,10 @@ Revision served_revision(const local::Layout& layout) {
 Exit apply(const RestoreArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone) return fail(Exit::refused, "another restore of this cluster is running");
     auto plan = read_restore_plan(layout);
     if (!plan) return fail(Exit::usage, plan.error());
@@ -156,7 +156,7 @@ Exit apply(const RestoreArguments& arguments) {
     const auto record = place->store->record();
     plan->epoch = record && *record ? (*record)->epoch : Epoch{1};
     if (auto begun = write_restore_plan(layout, *plan); !begun)
-        return fail(Exit::failed, advised(begun.error(), place->volume));
+        return fail(Exit::failed, with_advice(begun.error(), place->volume));
     RestoredVolume volume(std::move(*place));
     const bool is_salvage = plan->source.place == salvaged_snapshot(layout);
     std::cout << "preparing the data" << (is_salvage ? "" : "; the cluster is still running")
@@ -183,10 +183,10 @@ Exit apply(const RestoreArguments& arguments) {
 
 // After an interrupted `apply`: the cluster goes on with the data that it has.
 Exit abort(const RestoreArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    const auto alone = local::FileLock::attempt(layout.cluster() / "restore.lock");
+    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
     if (!alone)
         return fail(Exit::refused, "the restore of this cluster is still running; stop it first");
     const auto plan = read_restore_plan(layout);
@@ -199,7 +199,7 @@ Exit abort(const RestoreArguments& arguments) {
     auto place = place_of(layout);
     if (!place) return fail(Exit::usage, place.error());
     { const RestoredVolume prepared(std::move(*place)); }  // deletes what `apply` has left
-    const auto desired = local::read_desired(layout.desired());
+    const auto desired = machine::read_desired(layout.desired());
     if (desired && *desired && (*desired)->replicas == 0 && plan->replicas != 0)
         if (auto started = set_replicas(layout, plan->replicas); !started)
             return fail(Exit::failed, started.error());
@@ -209,19 +209,19 @@ Exit abort(const RestoreArguments& arguments) {
 }
 
 Exit receive(const ReceiveArguments& arguments) {
-    const local::Layout layout = home_at(default_dir());
+    const machine::Layout layout = home_at(default_dir());
     if (!is_pod(layout))
         return fail(Exit::usage, "restore receive is for pods; kubectl quorate restore calls it");
-    const auto places = host::places_in_pod(pod_data_dir, layout, Ordinal{0});
+    const auto paths = agent::paths_in_pod(pod_data_dir, layout, Ordinal{0});
     const auto done =
-        receive_snapshot("/dev/stdin", {places.volume}, arguments.token, Revision{arguments.served},
+        receive_snapshot("/dev/stdin", {paths.volume}, arguments.token, Revision{arguments.served},
                          arguments.parents, arguments.give_up);
     return done ? Exit::ok : unusable(done.error());
 }
 
 }  // namespace
 
-Exit apply_restore_plan(const local::Layout& layout, const std::string& token,
+Exit apply_restore_plan(const machine::Layout& layout, const std::string& token,
                         const Consent& give_up, const std::string& timeout) {
     RestoreArguments arguments;
     arguments.dir = layout.root();

@@ -29,42 +29,42 @@ struct RunArguments {
     std::vector<std::string> command;
 };
 
-std::vector<peer::Address> agents_of(const local::Layout& layout, const Setup& setup) {
+std::vector<peer::Address> agents_of(const machine::Layout& layout, const Setup& setup) {
     std::vector<peer::Address> addresses;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const Ordinal ordinal{i};
-        if (setup.choices.peers_over == host::PeersOver::tcp)
+        if (setup.choices.peers_over == agent::PeersOver::tcp)
             addresses.push_back(
-                peer::TcpPort{"127.0.0.1", local::ports_of(setup.port_base, ordinal).agent});
+                peer::TcpPort{"127.0.0.1", machine::ports_of(setup.port_base, ordinal).agent});
         else
             addresses.push_back(peer::UnixSocket{layout.peer_socket(ordinal)});
     }
     return addresses;
 }
 
-host::BackupSpec backup_on_one_machine(const local::Layout& layout, Ordinal self,
-                                       const std::filesystem::path& etcd) {
-    host::BackupSpec backup;
+agent::BackupSpec backup_on_one_machine(const machine::Layout& layout, Ordinal self,
+                                        const std::filesystem::path& etcd) {
+    agent::BackupSpec backup;
     backup.settings = backup_settings_file(layout);
     backup.credentials = backup_credentials_directory(layout);
     backup.signing_key = layout.pki() / pki::signing_key_file;
     backup.report = layout.log(self) / "backup.json";
     backup.etcd = etcd;
-    host::SideProgramSpec& program = backup.program;
+    agent::SideProgramSpec& program = backup.program;
     program.name = "backup";
     program.program = own_program();
     program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
     program.environment = environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
     backup.how_to_change = "run `quorate backup enable STORE`";
-    backup.details = [file = as_word(program.log)](const host::BackupSettings&) {
+    backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
         return std::vector<std::string>{"tail", file};
     };
     return backup;
 }
 
-Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t ordinal) {
-    if (auto sockets = local::check_socket_directory(layout); !sockets)
+Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_t ordinal) {
+    if (auto sockets = machine::check_socket_directory(layout); !sockets)
         return tl::unexpected(sockets.error());
     auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
@@ -74,13 +74,13 @@ Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t o
     // Reads the version again at every start: the package may have been upgraded since.
     auto etcd = find_etcd(etcd_of(**setup, Ordinal{ordinal}).string());
     if (!etcd) return tl::unexpected(etcd.error());
-    const host::Choices& choices = (*setup)->choices;
-    host::AgentConfig config;
+    const agent::Choices& choices = (*setup)->choices;
+    agent::AgentConfig config;
     config.release = release();
     config.self = Ordinal{ordinal};
-    config.places = host::places_on_one_machine(layout, config.self);
-    config.network = host::network_on_one_machine((*setup)->port_base, (*setup)->tls, config.self,
-                                                  agents_of(layout, **setup));
+    config.paths = agent::paths_on_one_machine(layout, config.self);
+    config.network = agent::network_on_one_machine((*setup)->port_base, (*setup)->tls, config.self,
+                                                   agents_of(layout, **setup));
     config.etcd = etcd->path;
     config.etcd_version = etcd->version;
     config.tls = (*setup)->tls;
@@ -91,7 +91,7 @@ Result<host::AgentConfig> config_of(const local::Layout& layout, std::uint32_t o
     config.desired_wait = choices.desired_wait;
     config.backup = backup_on_one_machine(layout, config.self, config.etcd);
     config.certificates =
-        host::certificates_of(config.places.pki, host::names_on_one_machine, config.self);
+        agent::certificates_of(config.paths.pki, agent::names_on_one_machine, config.self);
     return config;
 }
 
@@ -103,14 +103,14 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
     ::prctl(PR_SET_NAME, "quorate");  // it was started as /proc/self/exe
     const auto config = config_of(home_at(dir), static_cast<std::uint32_t>(ordinal));
     if (!config) return fail(Exit::usage, config.error());
-    const local::Seal seal =
-        config->tls ? local::Seal(config->places.pki, [](const std::string& line) { warn(line); })
-                    : local::Seal();
-    auto store = std::make_shared<local::FileStore>(home_at(dir), config->self, seal);
+    const machine::Seal seal =
+        config->tls ? machine::Seal(config->paths.pki, [](const std::string& line) { warn(line); })
+                    : machine::Seal();
+    auto store = std::make_shared<machine::FileStore>(home_at(dir), config->self, seal);
     const auto watch = [&store, shared = home_at(dir).cluster()](Loop& loop) {
-        return std::make_unique<host::FileWatch>(loop, store, shared);
+        return std::make_unique<agent::FileWatch>(loop, store, shared);
     };
-    return static_cast<Exit>(host::run_agent(*config, {store, watch}));
+    return static_cast<Exit>(agent::run_agent(*config, {store, watch}));
 }
 
 }  // namespace

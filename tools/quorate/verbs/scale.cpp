@@ -20,7 +20,7 @@ struct ScaleArguments {
 };
 
 // Checks only the ports of new replicas: replicas that ran before may still be stopping.
-Result<void> check_new_ports(const local::Layout& layout, const Desired& before,
+Result<void> check_new_ports(const machine::Layout& layout, const Desired& before,
                              std::uint32_t replicas) {
     auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
@@ -36,7 +36,7 @@ Exit scale(const ScaleArguments& arguments) {
         return fail(Exit::usage, fine.error());
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
@@ -52,14 +52,14 @@ Exit scale(const ScaleArguments& arguments) {
                     "a migration into this cluster is in progress or was interrupted: see quorate "
                     "migrate status" +
                         in_dir(layout));
-    auto before = local::read_desired(layout.desired());
+    auto before = machine::read_desired(layout.desired());
     if (!before) return fail(Exit::failed, before.error());
     Desired desired = before->value_or(Desired{});
     const auto replicas = static_cast<std::uint32_t>(arguments.replicas);
     if (auto free = check_new_ports(layout, desired, replicas); !free)
         return fail(Exit::usage, free.error());
     desired.replicas = replicas;
-    if (auto written = local::write_desired(layout.desired(), desired); !written)
+    if (auto written = machine::write_desired(layout.desired(), desired); !written)
         return fail(Exit::failed, written.error());
     if (replicas > 0 && replicas % 2 == 0)
         warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +

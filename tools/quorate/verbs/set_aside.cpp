@@ -45,12 +45,12 @@ Result<Json> in_files(const std::filesystem::path& root, const Folders& purge) {
     if (auto done = disk::purge(volume, purge); !done) return tl::unexpected(done.error());
     const auto kept = disk::kept_data(volume);
     if (!kept) return tl::unexpected(kept.error());
-    return host::kept_json(*kept);
+    return agent::kept_json(*kept);
 }
 
 // In a pod the agent does this. On one machine it works without an agent, which may be unable to
 // run on a full disk.
-std::vector<KeptVolume> volumes(const local::Layout& layout) {
+std::vector<KeptVolume> volumes(const machine::Layout& layout) {
     std::vector<KeptVolume> all;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const std::filesystem::path root = layout.replica(Ordinal{i});
@@ -96,7 +96,7 @@ std::string render_kept(const Json& kept) {
 }
 
 Exit list_kept(const SetAsideArguments& arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const auto kept = kept_of(arguments, volumes(layout));
     if (!kept) return kept.error();
@@ -139,7 +139,7 @@ tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& 
     return all;
 }
 
-bool quorum_serves(const local::Layout& layout) {
+bool quorum_serves(const machine::Layout& layout) {
     const Json status = cluster_status(layout);
     return std::any_of(status["members"].begin(), status["members"].end(), serves_quorate);
 }
@@ -149,7 +149,7 @@ Exit purge_kept(const SetAsideArguments& arguments) {
         return fail(
             Exit::usage,
             "set-aside purge: specify the folders, or use --older-than 7d (0s deletes all)");
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     const std::vector<KeptVolume> there = volumes(layout);
     const auto kept = kept_of(arguments, there);

@@ -95,7 +95,7 @@ std::string render(const std::vector<Manifest>& all, const std::vector<store::Ob
 }
 
 Exit create(CreateArguments arguments) {
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     const bool here = arguments.endpoint.empty() && arguments.data.empty();
     std::error_code error;
     const std::filesystem::path workplace =
@@ -206,13 +206,13 @@ Exit verify(const SnapshotArguments& arguments) {
     if (!store) return fail(Exit::usage, store.error());
     const auto etcd = find_etcd(arguments.etcd);
     if (!etcd) return fail(Exit::usage, etcd.error());
-    if (auto tool = host::restore_tool(etcd->path, etcd->version); !tool)
+    if (auto tool = agent::restore_tool(etcd->path, etcd->version); !tool)
         return fail(Exit::usage, tool.error());
     const auto one = chosen(**store, source_of(arguments));
     if (!one) return one.error();
     std::error_code error;
     const auto workplace = std::filesystem::temp_directory_path(error);
-    const auto served = host::verify_snapshot(
+    const auto served = agent::verify_snapshot(
         **store, *one, {etcd->path, etcd->version, workplace, arguments.source.private_key});
     if (!served) return unusable(served.error());
     std::cout << one->name << ": etcd " << to_text(etcd->version) << " restored it and served "

@@ -23,7 +23,7 @@ constexpr Span own_deadline = seconds(10);
 
 // Prints the answers of the agents here without merging them, as a list of objects
 // (adapters/status/status.hpp). kubectl quorate collects them from several pods and merges them.
-Exit own(const local::Layout& layout) {
+Exit own(const machine::Layout& layout) {
     const std::vector<nlohmann::json> answers = ask_status(layout, own_deadline);
     if (answers.empty())
         return fail(Exit::unreachable,
@@ -50,7 +50,7 @@ Exit status(const StatusArguments& arguments) {
     const auto target = Target::find(arguments, Target::Needs::agents);
     if (!target) return target.error();
     if (target->cluster()) return status_of_pods(*target, arguments);
-    const local::Layout& layout = *target->home();
+    const machine::Layout& layout = *target->home();
     if (arguments.own) return own(layout);
     nlohmann::json status = cluster_status(layout);
     const auto interrupted = find_interrupted(layout);
@@ -62,7 +62,7 @@ Exit status(const StatusArguments& arguments) {
     std::cout << render_status(status, Colour::none) << render(interrupted);
     std::cout << std::flush;
     // The agents keep using the last value that they read.
-    if (const auto desired = local::read_desired(layout.desired()); !desired)
+    if (const auto desired = machine::read_desired(layout.desired()); !desired)
         warn(text_of(desired.error()));
     return Exit::ok;
 }

@@ -64,7 +64,7 @@ struct UpArguments {
 };
 
 struct Plan {
-    local::Layout layout;
+    machine::Layout layout;
     Setup setup;
     Desired desired;
     Assignments assigned_before = {};
@@ -72,8 +72,8 @@ struct Plan {
 };
 
 // The backup is kept apart from the other settings (backup_setup.hpp), so it leaves `choices`.
-Result<BackupPlan> settle_backup(const std::string& wanted, const local::Layout& layout,
-                                 const std::optional<Setup>& before, host::Choices& choices) {
+Result<BackupPlan> settle_backup(const std::string& wanted, const machine::Layout& layout,
+                                 const std::optional<Setup>& before, agent::Choices& choices) {
     if (!wanted.empty()) choices.backup_store = wanted;
     BackupChange change = backup_change_of(choices);
     change.tolerates_outage = true;
@@ -94,8 +94,8 @@ Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all
                            "--unset");
     std::string for_etcd;
     for (const std::string& assignment : arguments.set) {
-        host::Choices parsed;
-        if (auto done = host::set(parsed, assignment); !done)
+        agent::Choices parsed;
+        if (auto done = agent::set(parsed, assignment); !done)
             return refused(done.error().what, "--set");
         for (const std::string& word : parsed.etcd_arguments)
             for_etcd += (for_etcd.empty() ? "" : " ") + word;
@@ -117,16 +117,16 @@ void print_kept_settings(const UpArguments& arguments, const Assignments& assign
     }
 }
 
-Result<host::Choices> choices_of(const Assignments& assigned, const local::Layout& layout) {
-    host::Choices choices;
-    if (auto read = host::set_from_yaml(choices, layout.config()); !read)
+Result<agent::Choices> choices_of(const Assignments& assigned, const machine::Layout& layout) {
+    agent::Choices choices;
+    if (auto read = agent::set_from_yaml(choices, layout.config()); !read)
         return tl::unexpected(read.error());
     for (const auto& [key, value] : assigned)
-        if (auto done = host::set(choices, key, value); !done)
+        if (auto done = agent::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
-    if (auto together = host::check_together(choices); !together)
+    if (auto together = agent::check_together(choices); !together)
         return tl::unexpected(together.error());
-    if (auto extra = host::check_extra_arguments(choices.etcd_arguments); !extra)
+    if (auto extra = agent::check_extra_arguments(choices.etcd_arguments); !extra)
         return refused(extra.error().what, "etcd_arguments");
     return choices;
 }
@@ -147,7 +147,7 @@ Result<void> keep_what_stays(const UpArguments& arguments, const Setup& before, 
 
 // When cluster/setup.json is lost, only the ports are known. Settings that were given with --set
 // are lost.
-Result<std::optional<Setup>> former_setup(const local::Layout& layout) {
+Result<std::optional<Setup>> former_setup(const machine::Layout& layout) {
     auto setup = read_setup(layout.setup());
     if (!setup || *setup) return setup;
     const auto known = former_addresses(layout);
@@ -160,9 +160,9 @@ Result<std::optional<Setup>> former_setup(const local::Layout& layout) {
     return std::optional(found);
 }
 
-Result<Desired> desired_of(const UpArguments& arguments, const local::Layout& layout) {
+Result<Desired> desired_of(const UpArguments& arguments, const machine::Layout& layout) {
     Desired desired{default_replicas, PodManagement::parallel};
-    auto before = local::read_desired(layout.desired());
+    auto before = machine::read_desired(layout.desired());
     if (!before) return tl::unexpected(before.error());
     if (*before)
         desired = **before;
@@ -178,7 +178,7 @@ Result<Desired> desired_of(const UpArguments& arguments, const local::Layout& la
 }
 
 // --from, with what is left of a cluster that has lost its volumes.
-Source source_for(const UpArguments& arguments, const local::Layout& layout) {
+Source source_for(const UpArguments& arguments, const machine::Layout& layout) {
     Source source = arguments.from;
     source.spool = layout.spool();
     source.asker = former_owner(layout);
@@ -191,7 +191,7 @@ Source source_for(const UpArguments& arguments, const local::Layout& layout) {
 // Where a machine was lost, a script starts the new one with the old command.
 Result<void> check_empty_beginning(const UpArguments& arguments, const Plan& plan) {
     const std::string& store = plan.backup.settings.store;
-    const auto record = local::read_record(plan.layout.record());
+    const auto record = machine::read_record(plan.layout.record());
     const bool is_new = record && !(*record && is_founded(**record)) &&
                         check_volumes_are_empty(plan.layout).has_value();
     if (!plan.backup.settings.enabled || !is_new || arguments.begins_empty) return {};
@@ -222,7 +222,7 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (const auto moment = moment_of(arguments.moment); !moment)
         return tl::unexpected(moment.error());
     Source source = source_for(arguments, plan.layout);
-    source.quota = host::quota_in_force(plan.setup.choices.etcd_arguments);
+    source.quota = agent::quota_in_force(plan.setup.choices.etcd_arguments);
     const auto size = check_source(source);
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
@@ -265,7 +265,7 @@ Result<Plan> plan(const UpArguments& arguments) {
     auto backup = settle_backup(arguments.backup, plan.layout, *before, plan.setup.choices);
     if (!backup) return tl::unexpected(backup.error());
     plan.backup = std::move(*backup);
-    if (const host::BackupSettings& settings = plan.backup.settings;
+    if (const agent::BackupSettings& settings = plan.backup.settings;
         !arguments.from.private_key.empty() && settings.enabled && settings.encrypt_to.empty())
         return refused(
             "the data comes from an encrypted backup, and the new backup would be plain; add --set "
@@ -293,9 +293,9 @@ Result<Plan> plan(const UpArguments& arguments) {
 
 // Other verbs hold the lock for a moment, to see whether an `up` runs; an `up` holds it until it
 // ends.
-Result<local::FileLock> lock(const local::Layout& layout) {
+Result<machine::FileLock> lock(const machine::Layout& layout) {
     for (int attempt = 0; attempt < 20; ++attempt) {
-        auto held = local::FileLock::attempt(layout.up_lock());
+        auto held = machine::FileLock::attempt(layout.up_lock());
         if (held || (attempt == 19)) return held;
         std::this_thread::sleep_for(std::chrono::milliseconds(25));
     }
@@ -304,7 +304,7 @@ Result<local::FileLock> lock(const local::Layout& layout) {
 
 // Also without TLS in etcd, since agents authenticate each other by these certificates.
 Result<void> ensure_certificates(const std::filesystem::path& pki) {
-    if (auto made = pki::ensure_pki(pki, host::names_on_one_machine); !made) return made;
+    if (auto made = pki::ensure_pki(pki, agent::names_on_one_machine); !made) return made;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const std::string file = "agent-" + std::to_string(i);
         auto made = pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i}));
@@ -315,7 +315,7 @@ Result<void> ensure_certificates(const std::filesystem::path& pki) {
 
 // Makes folders private that an earlier release created. Agents do this for their journals and
 // logs.
-void keep_private(const local::Layout& layout) {
+void keep_private(const machine::Layout& layout) {
     std::error_code ignored;
     std::vector<std::filesystem::path> folders{layout.cluster()};
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
@@ -325,18 +325,18 @@ void keep_private(const local::Layout& layout) {
 }
 
 Result<void> settle(const Plan& plan) {
-    const local::Layout& layout = plan.layout;
+    const machine::Layout& layout = plan.layout;
     keep_private(layout);
-    if (auto sockets = local::ensure_socket_directory(layout); !sockets) return sockets;
+    if (auto sockets = machine::ensure_socket_directory(layout); !sockets) return sockets;
     if (auto pki = ensure_certificates(layout.pki()); !pki) return pki;
     if (auto saved = save_backup(layout, plan.backup); !saved) return saved;
     if (auto written = write_setup(layout.setup(), plan.setup); !written) return written;
-    if (auto written = local::write_desired(layout.desired(), plan.desired); !written)
+    if (auto written = machine::write_desired(layout.desired(), plan.desired); !written)
         return written;
     return write_client_env(layout, plan.setup, plan.desired.replicas);
 }
 
-void note_pid(const local::FileLock& lock) {
+void note_pid(const machine::FileLock& lock) {
     const std::string text = std::to_string(::getpid()) + "\n";
     if (::ftruncate(lock.descriptor(), 0) != 0 ||
         ::pwrite(lock.descriptor(), text.data(), text.size(), 0) < 0)
@@ -388,7 +388,7 @@ void say_what_was_not_restored(const Plan& plan, const Source& source, bool has_
 }
 
 // The child continues without a terminal; the parent waits until the first agents have started.
-Exit detached(const Plan& plan, const local::FileLock& lock) {
+Exit detached(const Plan& plan, const machine::FileLock& lock) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Exit::failed, "cannot create a pipe");
     const pid_t pid = ::fork();
@@ -439,7 +439,7 @@ Exit attached(const Plan& plan) {
 }
 
 // Creates the folder of the lock file. When `up` is refused, `undo` removes what was created.
-Result<void> make_cluster_folder(const local::Layout& layout, std::function<void()>& undo) {
+Result<void> make_cluster_folder(const machine::Layout& layout, std::function<void()>& undo) {
     std::error_code error;
     const bool root_was_there = std::filesystem::exists(layout.root(), error);
     if (std::filesystem::exists(layout.cluster(), error)) {
@@ -471,7 +471,7 @@ Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
 Exit up(const UpArguments& arguments) {
     const auto planned = plan(arguments);
     if (!planned) return fail(exit_of(planned.error(), Exit::usage), planned.error());
-    const local::Layout& layout = planned->layout;
+    const machine::Layout& layout = planned->layout;
     const std::uint32_t replicas = planned->desired.replicas;
     std::error_code error;
     const bool was_empty =

@@ -24,12 +24,12 @@ struct UpgradeArguments {
 };
 
 struct Upgrade {
-    local::Layout layout;
+    machine::Layout layout;
     EtcdBinary etcd;
     Span timeout;
 };
 
-Result<void> set_etcd(const local::Layout& layout, const std::function<void(Setup&)>& change) {
+Result<void> set_etcd(const machine::Layout& layout, const std::function<void(Setup&)>& change) {
     auto setup = read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup) return refused("is missing; run quorate up again", layout.setup());
@@ -96,7 +96,7 @@ Exit only(const Upgrade& upgrade, std::uint32_t replicas, Ordinal ordinal) {
 Exit upgrade(const UpgradeArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    const local::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "use helm upgrade with another image");
         !machine)
         return fail(Exit::usage, machine.error());
@@ -107,7 +107,7 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (const auto setup = read_setup(layout.setup()); setup && *setup)
         if (auto fine = try_arguments(*etcd, (*setup)->choices.etcd_arguments); !fine)
             return fail(Exit::usage, fine.error());
-    const auto desired = local::read_desired(layout.desired());
+    const auto desired = machine::read_desired(layout.desired());
     if (!desired || !*desired)
         return fail(Exit::failed, layout.desired().string() + " cannot be read");
     const std::uint32_t replicas = (*desired)->replicas;
