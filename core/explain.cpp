@@ -13,6 +13,10 @@
 #include "core/lifecycles/migration.hpp"
 #include "core/lifecycles/process.hpp"
 #include "core/lifecycles/replica.hpp"
+#include "core/lifecycles/request.hpp"
+#include "core/lifecycles/restart.hpp"
+#include "core/lifecycles/restore.hpp"
+#include "core/lifecycles/rollout.hpp"
 #include "core/lifecycles/space.hpp"
 #include "core/lifecycles/volume.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -116,11 +120,22 @@ struct Seen {
     }
     std::string operator()(const TimerFired&) const { return "time passed"; }
     std::string operator()(const StopRequested& seen) const {
+        if (seen.may_wait && !seen.desired_unread) return "asked to stop when the quorum allows it";
         return seen.desired_unread ? "asked to stop; the desired replica count is unavailable"
                                    : "asked to stop";
     }
     std::string operator()(const RecoveryApproved& seen) const {
         return "recovery approved with token " + seen.token;
+    }
+    std::string operator()(const OperationRequested& seen) const {
+        return "a person asks for: " + seen.operation.title;
+    }
+    std::string operator()(const CancelRequested&) const {
+        return "a person asks to cancel the operation";
+    }
+    std::string operator()(const HealthChecked& seen) const {
+        return seen.problem.empty() ? "the replica passed its health checks"
+                                    : "the replica failed a health check: " + seen.problem;
     }
     std::string operator()(const CommandEnded& seen) const {
         return "command #" + std::to_string(seen.id.value) + " " + text_of(seen.outcome) +
@@ -157,7 +172,20 @@ struct Wanted {
     std::string operator()(const StartEtcd& body) const {
         return "start etcd as " + body.name + (body.founding ? ", in a new cluster" : "");
     }
-    std::string operator()(const StopEtcd&) const { return "stop etcd"; }
+    std::string operator()(const StopEtcd& body) const {
+        if (body.successor.value == 0) return "stop etcd";
+        return "stop etcd; if it leads, move leadership to " + hex(body.successor) + " first";
+    }
+    std::string operator()(const PrepareData& body) const {
+        return "prepare the restored data for epoch " + std::to_string(body.epoch.value);
+    }
+    std::string operator()(const InstallData&) const {
+        return "set the data aside and move the restored data in";
+    }
+    std::string operator()(const DiscardPreparedData&) const {
+        return "delete the temporary files of the restore";
+    }
+    std::string operator()(const KeepGeneration&) const { return "keep the new configuration"; }
     std::string operator()(const RebuildEtcd& body) const {
         return "rebuild the cluster as epoch " + std::to_string(body.epoch.value) +
                " from this volume";
@@ -247,7 +275,7 @@ const char* because_of_retired(RuleId rule) {
 }  // namespace
 
 std::string rule_name(RuleId rule) {
-    constexpr std::string_view letters = "?RPMCHADENKBUXQG";  // of each hundred
+    constexpr std::string_view letters = "?RPMCHADENKBUXQGOWTYJ";  // of each hundred
     const auto number = static_cast<std::uint16_t>(rule);
     const std::size_t hundred = number / 100;
     int within = number % 100;
@@ -288,6 +316,14 @@ std::string phase_name(Machine machine, std::uint8_t phase) {
             return name(SpacePhase{});
         case Machine::backup:
             return name(BackupPhase{});
+        case Machine::request:
+            return name(RequestPhase{});
+        case Machine::restore:
+            return name(RestorePhase{});
+        case Machine::rollout:
+            return name(RolloutPhase{});
+        case Machine::restart:
+            return name(RestartPhase{});
     }
     return {};
 }
@@ -350,7 +386,11 @@ std::vector<LifecycleRules> all_rules() {
             {Machine::authority, lease_rules()},
             {Machine::alarm, alarm_rules()},
             {Machine::space, space_rules()},
-            {Machine::backup, backup_rules()}};
+            {Machine::backup, backup_rules()},
+            {Machine::request, request_rules()},
+            {Machine::restore, restore_rules()},
+            {Machine::rollout, rollout_rules()},
+            {Machine::restart, restart_rules()}};
 }
 
 }  // namespace quorate

@@ -22,7 +22,7 @@ core_rules = static_library('core_rules',
   'rules/partial_restore.cpp',
   'rules/authentication.cpp',
   'rules/backup_results.cpp',
-  'rules/salvage_ranking.cpp',
+  'rules/salvage_ranking.cpp', 'rules/operations.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 
@@ -33,6 +33,7 @@ core_lifecycles = static_library('core_lifecycles',
   'lifecycles/alarm.cpp', 'lifecycles/lease.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
   'lifecycles/process.cpp', 'lifecycles/membership_change.cpp', 'lifecycles/replica.cpp', 'lifecycles/space.cpp',
   'lifecycles/volume.cpp', 'lifecycles/migration.cpp', 'lifecycles/backup_run.cpp',
+  'lifecycles/request.cpp', 'lifecycles/restart.cpp', 'lifecycles/restore.cpp', 'lifecycles/rollout.cpp',
   include_directories: root, link_with: core_rules, dependencies: boost,
   cpp_pch: gcc ? 'lifecycles/precompiled.hpp' : [],
   cpp_args: ['-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])

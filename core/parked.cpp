@@ -27,6 +27,9 @@ std::vector<Parked> parked_causes(const State& state) {
     const Facts& facts = state.facts;
     const Ordinal self = facts.settings.self;
     std::vector<Parked> causes;
+    if (state.restore.phase == RestorePhase::parked)
+        causes.push_back(
+            {ParkedBy::operation, std::nullopt, state.restore.reason, state.restore.next_step});
     if (state.alarm.phase == AlarmPhase::parked)
         causes.push_back(
             {ParkedBy::content, std::nullopt, state.alarm.reason, state.alarm.next_step});
@@ -45,6 +48,9 @@ std::vector<Parked> parked_causes(const State& state) {
     if (state.replica.phase == ReplicaPhase::rebuilding && !state.replica.reason.empty())
         causes.push_back({ParkedBy::rebuild, self, state.replica.reason,
                           "fix the cause; the rebuild is retried automatically"});
+    if (state.rollout.phase == RolloutPhase::parked)
+        causes.push_back(
+            {ParkedBy::operation, std::nullopt, state.rollout.reason, state.rollout.next_step});
     if (is_unread(state))
         causes.push_back({ParkedBy::volume, self, why_unread(state), unread_disk_step});
     // The members go on serving, but no agent changes the membership.

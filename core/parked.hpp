@@ -12,13 +12,14 @@
 namespace quorate {
 
 enum class ParkedBy : std::uint8_t {
-    content,  // members differ, and no majority says which of them is right
-    space,    // the data fills the quota of the database
-    replica,  // this replica's volume cannot be used as it is
-    quorum,   // too few voters are left
-    rebuild,  // the ordered rebuild keeps failing
-    volume,   // the volume cannot be read
-    record,   // the cluster record cannot be read
+    content,    // members differ, and no majority says which of them is right
+    space,      // the data fills the quota of the database
+    replica,    // this replica's volume cannot be used as it is
+    quorum,     // too few voters are left
+    rebuild,    // the ordered rebuild keeps failing
+    volume,     // the volume cannot be read
+    record,     // the cluster record cannot be read
+    operation,  // a restore or a rolling restart waits for a replica
     release,  // the journal or an adapter holds what this release does not know, or a rule is wrong
 };
 

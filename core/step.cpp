@@ -15,6 +15,10 @@
 #include "core/lifecycles/membership_change.hpp"
 #include "core/lifecycles/process.hpp"
 #include "core/lifecycles/replica.hpp"
+#include "core/lifecycles/request.hpp"
+#include "core/lifecycles/restart.hpp"
+#include "core/lifecycles/restore.hpp"
+#include "core/lifecycles/rollout.hpp"
 #include "core/lifecycles/space.hpp"
 #include "core/lifecycles/volume.hpp"
 #include "core/rules/content.hpp"
@@ -22,6 +26,7 @@
 #include "core/rules/looking.hpp"
 #include "core/rules/membership_plan.hpp"
 #include "core/rules/needs.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/space.hpp"
 #include "core/rules/waking.hpp"
 
@@ -79,6 +84,18 @@ class Stepping {
         moved |= apply(Machine::authority, state_.lease, turn_lease(state_), self);
         moved |= apply(Machine::backup, state_.backup, turn_backup(state_), self);
         if (!halted) moved |= turn_what_acts_on_the_cluster();
+        if (!halted) moved |= turn_operations();
+        moved |= apply(Machine::restart, state_.restart, turn_restart(state_), self);
+        // From here on a planned restart is a stop like any other.
+        if (state_.restart.phase == RestartPhase::ending) state_.facts.stop_requested = true;
+        return moved;
+    }
+
+    bool turn_operations() {
+        const Ordinal self = state_.facts.settings.self;
+        bool moved = apply(Machine::request, state_.request, turn_request(state_));
+        moved |= apply(Machine::restore, state_.restore, turn_restore(state_), self);
+        moved |= apply(Machine::rollout, state_.rollout, turn_rollout(state_), self);
         return moved;
     }
 
@@ -155,7 +172,9 @@ class Stepping {
 
     Span deadline_of(const CommandBody& body) const {
         const Policy& policy = state_.facts.settings.policy;
-        if (std::holds_alternative<RebuildEtcd>(body) || std::holds_alternative<Compact>(body) ||
+        if (std::holds_alternative<PrepareData>(body)) return preparation_limit(policy);
+        if (std::holds_alternative<RebuildEtcd>(body) ||
+            std::holds_alternative<InstallData>(body) || std::holds_alternative<Compact>(body) ||
             std::holds_alternative<Defragment>(body))
             return policy.command_deadline * 30;
         if (std::holds_alternative<StopEtcd>(body)) return policy.stop_grace * 2;

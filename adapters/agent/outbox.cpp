@@ -326,6 +326,10 @@ struct Outbox::Execute {
             return disarmed(client, id, etcd::AlarmKind::nospace, ids, d);
         });
     }
+    void operator()(const PrepareData&) const { unsupported(); }
+    void operator()(const InstallData&) const { unsupported(); }
+    void operator()(const DiscardPreparedData&) const { unsupported(); }
+    void operator()(const KeepGeneration&) const { unsupported(); }
     void operator()(const ProbeReplicas& body) const { box.prober_.probe(body.replicas); }
     void operator()(const RunBackup& body) const { box.hooks_.run_backup(body.wanted); }
     void operator()(const AskPeers& body) const { box.hooks_.ask_peers(body.peers); }
@@ -333,6 +337,9 @@ struct Outbox::Execute {
     void operator()(const ExitAgent& body) const { box.hooks_.exit(body.reason); }
 
   private:
+    void unsupported() const {
+        box.ended({command.id, Refused{Refusal::not_possible, "this agent cannot do that"}, {}});
+    }
     template <class Ask>
     void under_lease(Ordinal via, Fence fence, Ask ask) const {
         auto* self = &box;

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <tl/expected.hpp>
+#include <type_traits>
 #include <utility>
 
 namespace quorate {
@@ -38,4 +39,21 @@ inline tl::unexpected<Failure> unknown(std::string what, std::string where) {
         Failure{FailureKind::unknown, std::move(what), std::move(where)});
 }
 
+// For QUORATE_TRY.
+template <class T>
+T value_of_success(tl::expected<T, Failure>&& result) {
+    if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
+
 }  // namespace quorate
+
+// The value of a Result; if it is a failure, the function around it returns that failure.
+//
+//     const std::string text = QUORATE_TRY(read_text(file));
+//     QUORATE_TRY(make_directory(folder));
+#define QUORATE_TRY(...)                                                  \
+    __extension__({                                                       \
+        auto quorate_tried = (__VA_ARGS__);                               \
+        if (!quorate_tried) return tl::unexpected(quorate_tried.error()); \
+        ::quorate::value_of_success(std::move(quorate_tried));            \
+    })

@@ -27,6 +27,7 @@ using Fence = Strong<struct FenceTag, std::uint64_t>;          // +1 for each gr
 using RecordRevision = Strong<struct RecordRevisionTag, std::uint64_t>;  // +1 for each write
 using EventSeq = Strong<struct EventSeqTag, std::uint64_t>;    // +1 for each journaled event
 using CommandId = Strong<struct CommandIdTag, std::uint64_t>;  // +1 for each command of an agent
+using OperationId = Strong<struct OperationIdTag, std::uint64_t>;  // random; 0: none
 using Bytes = Strong<struct BytesTag, std::uint64_t>;
 
 // The ordinal of a member whose peer URL belongs to no replica.

@@ -41,6 +41,13 @@ bool rebuild_is_void(const Facts& facts) {
     return facts.record && facts.record->rebuild && some_member_serves(facts);
 }
 
+bool restore_holds_etcd(const Facts& facts) {
+    if (!facts.record || !facts.record->operation) return false;
+    const Operation& operation = *facts.record->operation;
+    return std::holds_alternative<Restore>(operation.what) && !has_ended(operation) &&
+           operation.stage != OperationStage::open;
+}
+
 Instant serves_since(const Facts& facts) {
     std::optional<Instant> since;
     for (const auto& [ordinal, probe] : facts.probes)

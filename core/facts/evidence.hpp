@@ -33,6 +33,9 @@ bool record_is_busy(const State& state);
 // off from the others (S3).
 bool rebuild_is_void(const Facts& facts);
 
+// A restore is past its preparation and has not ended, so no etcd may run.
+bool restore_holds_etcd(const Facts& facts);
+
 // When the member that has served longest began to serve; zero: no member serves.
 Instant serves_since(const Facts& facts);
 

@@ -160,6 +160,38 @@ void fold_record(State& state, const RecordSeen& seen) {
     vouch_for_record(state);
 }
 
+// The parts of the record whose age the rules for operations measure.
+struct Progress {
+    OperationId operation;
+    OperationStage stage = OperationStage::open;
+    std::optional<Ordinal> turn;
+    bool holds_etcd = false;
+};
+Progress progress_of(const Facts& facts) {
+    Progress progress;
+    if (!facts.record) return progress;
+    progress.turn = facts.record->turn;
+    progress.holds_etcd = restore_holds_etcd(facts);
+    if (const auto& operation = facts.record->operation) {
+        progress.operation = operation->id;
+        progress.stage = operation->stage;
+    }
+    return progress;
+}
+void note_progress(State& state, const Progress& before) {
+    Facts& facts = state.facts;
+    const Progress now = progress_of(facts);
+    if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
+    if (now.operation == before.operation && now.stage == before.stage) return;
+    facts.operations.stage_seen_at = state.now;
+    facts.operations.failure.clear();
+    // A new stage is acted on at once; only a repeated command waits.
+    state.restore.retry_at = state.rollout.retry_at = Instant{};
+    // The members were stopped on purpose, so their silence until now is no loss of quorum.
+    if (before.holds_etcd && !now.holds_etcd && facts.none_serves_since)
+        facts.none_serves_since = state.now;
+}
+
 // A report that is older than the last one, or of another cluster, changes nothing. Until this
 // agent has a founded cluster in its record, every report counts, because it says whether its
 // sender knows of one.
@@ -365,7 +397,8 @@ void note_outcome(State& state, const Command& command, bool done) {
         facts.rebuilt = rebuild->epoch;
     if (std::holds_alternative<SetAsideData>(command.body) ||
         std::holds_alternative<StartEtcd>(command.body) ||
-        std::holds_alternative<RebuildEtcd>(command.body))
+        std::holds_alternative<RebuildEtcd>(command.body) ||
+        std::holds_alternative<InstallData>(command.body))
         facts.disk.reset();
     if (changes_members(command.body)) facts.list_current = false;
     if (std::holds_alternative<ListMembers>(command.body)) {
@@ -403,6 +436,34 @@ bool is_conflict(const CommandEnded& ended) {
     return refused != nullptr && refused->refusal == Refusal::conflict;
 }
 
+void note_operation_step(State& state, const Command& command, const CommandEnded& ended) {
+    OperationFacts& facts = state.facts.operations;
+    const bool done = std::holds_alternative<Done>(ended.outcome);
+    const auto note = [&](OperationId operation, OperationId& succeeded, Instant& retry_at) {
+        const auto* refused = std::get_if<Refused>(&ended.outcome);
+        if (refused != nullptr && refused->refusal == Refusal::not_possible)
+            facts.impossible = operation;
+        facts.failure = text_of(ended.outcome);
+        if (done) succeeded = operation;
+        if (done || facts.impossible == operation) retry_at = Instant{};
+    };
+    if (const auto* prepare = std::get_if<PrepareData>(&command.body))
+        note(prepare->operation, facts.prepared, state.restore.retry_at);
+    if (const auto* install = std::get_if<InstallData>(&command.body)) {
+        note(install->operation, facts.installed, state.restore.retry_at);
+        if (done) state.replica.condemned = false;  // the restored data belongs to a new member
+    }
+    if (const auto* keep = std::get_if<KeepGeneration>(&command.body)) {
+        facts.failure = text_of(ended.outcome);
+        if (done) facts.kept = keep->generation;
+        if (done) state.rollout.retry_at = Instant{};
+    }
+    // The record is newer now, by this write or by another, so nothing needs to wait.
+    if (std::holds_alternative<WriteRecord>(command.body) && (done || is_conflict(ended)))
+        state.request.retry_at = state.restore.retry_at = state.rollout.retry_at =
+            state.restart.retry_at = Instant{};
+}
+
 void fold_outcome(State& state, const CommandEnded& ended) {
     const Command* found = state.in_flight.find(ended.id);
     if (found == nullptr) return;  // of an earlier life, or given up before: not awaited
@@ -437,6 +498,7 @@ void fold_outcome(State& state, const CommandEnded& ended) {
         state.cluster.retry_at = state.now;
         state.change.retry_at = state.now;
     }
+    note_operation_step(state, command, ended);
     std::visit(FoldResult{state, command, done}, ended.result);
 }
 
@@ -494,10 +556,21 @@ struct Fold {
     }
     void operator()(const TimerFired&) const { state.wake_at.reset(); }
     void operator()(const StopRequested& seen) const {
-        state.facts.stop_requested = true;
+        const bool defers = seen.may_wait && !seen.desired_unread && !state.facts.stop_requested;
+        state.facts.stop_is_deferred = defers;
+        state.facts.stop_requested = !defers;
         state.facts.desired_unread = seen.desired_unread;
     }
     void operator()(const RecoveryApproved& seen) const { state.facts.approved_token = seen.token; }
+    void operator()(const OperationRequested& seen) const {
+        state.facts.operations.request = seen.operation;
+        state.facts.operations.requested_at = state.now;
+    }
+    void operator()(const CancelRequested& seen) const {
+        state.facts.operations.cancel = seen.operation;
+        state.facts.operations.cancel_at = state.now;
+    }
+    void operator()(const HealthChecked& seen) const { state.facts.health_problem = seen.problem; }
     void operator()(const CommandEnded& seen) const { fold_outcome(state, seen); }
     void operator()(const PeerReported& seen) const { fold_report(state, seen); }
     void operator()(const UnknownObservation& seen) const {
@@ -521,9 +594,12 @@ void fold(State& state, const Event& event) {
     note_absence(state, event);
     state.seq = event.seq;
     state.now = event.at;
+    const bool begins_life = std::holds_alternative<AgentStarted>(event.observation);
+    const Progress before = begins_life ? Progress{} : progress_of(state.facts);
     std::visit(Fold{state}, event.observation);
     give_up_overdue(state);
     accept_older_record(state.facts);
+    note_progress(state, before);
 }
 
 }  // namespace quorate

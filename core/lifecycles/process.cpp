@@ -8,6 +8,7 @@
 #include "core/rules/backoff.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
 
 namespace quorate {
@@ -61,7 +62,9 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
 void stop_etcd(const State& state, Turn<ProcessState>& turn) {
     const Span grace = state.facts.settings.policy.stop_grace;
     turn.next.retry_at = state.now + grace * 2;
-    turn.commands.emplace_back(StopEtcd{grace});
+    const bool is_planned = state.restart.phase == RestartPhase::ending;
+    turn.commands.emplace_back(
+        StopEtcd{grace, is_planned ? successor_of_own_member(state.facts) : MemberId{}});
 }
 void wait_longer(const State& state, Turn<ProcessState>& turn) {
     const Policy& policy = state.facts.settings.policy;

@@ -64,31 +64,11 @@ bool empty_volume_cannot_be_recorded(const State& state) {
 bool another_agent_knows_a_cluster(const State& state) {
     return knows_a_cluster(state.facts).has_value();
 }
-bool all_volumes_are_empty(const Facts& facts) {
-    if (!facts.desired || facts.desired->replicas == 0) return false;
-    const std::uint32_t founders =
-        facts.desired->policy == PodManagement::ordered ? 1 : facts.desired->replicas;
-    for (std::uint32_t i = 0; i < founders; ++i) {
-        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
-        if (entry == nullptr || entry->claim != VolumeClaim::empty) return false;
-    }
-    return true;
-}
-// An entry that answers this agent's nonce was written after this agent announced it. So that
-// replica's agent has looked in this life and knows of no cluster. That is as good as a report, and
-// also works while host names do not resolve yet.
-bool all_have_answered(const State& state) {
-    const std::vector<Ordinal> silent = silent_peers(state.facts);
-    return std::all_of(silent.begin(), silent.end(), [&](Ordinal peer) {
-        const ReplicaEntry* entry = state.facts.record->replicas.find(peer);
-        return entry != nullptr && entry->claim == VolumeClaim::empty &&
-               entry->answers == next_nonce(state);
-    });
-}
+// A cluster that is to begin with data is never founded empty, also when its restore has failed.
 bool founders_may_be_named(const State& state) {
-    return may_name_founders(state) && all_volumes_are_empty(state.facts) &&
-           (all_have_answered(state) || all_have_reported(state.facts, state.now)) &&
-           retry_is_due(state);
+    const Facts& facts = state.facts;
+    return facts.settings.begins_with.empty() && facts.record && !facts.record->operation &&
+           cluster_may_begin(state) && retry_is_due(state);
 }
 
 // While claiming.
@@ -112,6 +92,8 @@ bool start_is_pointless(const State& state) {
     return state.facts.stop_requested && !departing(state.facts) &&
            state.volume.phase != VolumePhase::stamping;
 }
+
+bool restore_stops_etcd(const State& state) { return restore_holds_etcd(state.facts); }
 
 // While serving.
 
@@ -373,6 +355,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {R07,  claiming,           volume_is_claimed,             serve,               serving,            "the volume's nonce is confirmed; etcd can start"},
     {R33,  claiming,           record_is_missing,             start_over,          examining,          "the cluster record is missing; cancels the etcd start"},
     {R34,  claiming,           rebuild_is_ordered,            start_over,          examining,          "a rebuild is pending; cancels the etcd start"},
+    {J01,  claiming,           restore_stops_etcd,            start_over,          examining,          "a restore needs every member to stop; cancels the etcd start"},
     {R35,  claiming,           store_stays_behind,            start_over,          examining,          "the cluster record was rolled back; cancels the etcd start"},
     {R08,  claiming,           record_gives_no_identity,      start_over,          examining,          "the record no longer lists a member for this volume; cancels the etcd start"},
     {R36,  claiming,           start_is_pointless,            start_over,          examining,          "the agent is stopping; cancels the etcd start"},
@@ -406,6 +389,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
 
     {wait, rebuilding,         rebuild_is_under_way},
     {R22,  rebuilding,         order_is_gone,                 start_over,          examining,          "the rebuild has finished or was cancelled"},
+    {J02,  rebuilding,         restore_stops_etcd,            start_over,          examining,          "a restore takes the place of the rebuild"},
     {R46,  rebuilding,         store_stays_behind,            start_over,          examining,          "the cluster record was rolled back"},
     {wait, rebuilding,         cannot_write},
     {R21,  rebuilding,         volume_is_rebuilt,             open_epoch,          rebuilding,         "the volume was rebuilt; writes the new epoch to the record"},

@@ -5,6 +5,7 @@
 // reads: rule P03. While the phase is `starting`, when `etcd_has_exited` holds, do `note_exit` and
 // go to phase `backing_off`, because etcd exited too early. The rows of a phase are tried from top
 // to bottom, and the first whose condition holds answers. Where no row answers, nothing changes.
+// Each row is a transition of a Boost.MSM machine, which runs its guard and its action.
 //
 //   condition  bool condition(const State&)
 //   action     void action(const State&, Turn<Data>&)
@@ -13,7 +14,6 @@
 // One that runs outside of the agent has only its own view.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <boost/mpl/push_back.hpp>
 #include <boost/mpl/vector.hpp>
@@ -22,6 +22,7 @@
 #include <boost/msm/front/state_machine_def.hpp>
 #include <cstddef>
 #include <iterator>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -75,6 +76,7 @@ struct Rule {
                    Phase to, std::string_view reason)
         : Rule(rule, from, holds, action, to, reason) {
         provided = proviso;
+        has_proviso = true;
     }
 
     // Parks, with the reason and the next step for a person.
@@ -99,6 +101,7 @@ struct Rule {
     std::string_view because;
     std::string_view next_step;
     bool waits = false;
+    bool has_proviso = false;
 };
 
 template <const auto& Rules>
@@ -106,46 +109,92 @@ using RuleOf = std::remove_cvref_t<decltype(Rules[0])>;
 
 // A phase as a type, as MSM needs it.
 template <auto Phase>
-struct In : msm::front::state<> {};
+struct In : msm::front::state<> {
+    static constexpr auto phase = Phase;
+};
 
-// MSM gets one transition for each pair of phases that a rule connects. The event is the rule that
-// answers.
-template <auto To>
-struct LeadsThere {
-    template <class R, class M, class A, class B>
-    bool operator()(const R& rule, M&, A&, B&) const {
-        return rule.then == To;
+// The only event of a machine: the facts may have changed. The action of a row sets `answer`.
+template <class View, class Data>
+struct Question {
+    const View& view;
+    const Data& data;
+    std::optional<Turn<Data>>& answer;
+};
+template <const auto& Rules>
+using QuestionOf = Question<typename RuleOf<Rules>::View, typename RuleOf<Rules>::Data>;
+
+// The guards and actions of a row. They are typed by its index, so no text enters a type name.
+template <const auto& Rules, std::size_t Index>
+struct When {
+    bool operator()(const QuestionOf<Rules>& question, auto&, auto&, auto&) const {
+        return Rules[Index].when(question.view);
     }
 };
-// Whether this row is the first one that leads from its phase to its next one.
-template <const auto& Rules>
-constexpr bool connects(std::size_t index) {
-    const auto same = [&](const auto& row) {
-        return row.phase == Rules[index].phase && row.then == Rules[index].then;
-    };
-    return Rules[index].phase != Rules[index].then &&
-           std::find_if(std::begin(Rules), std::end(Rules), same) == std::begin(Rules) + index;
+template <const auto& Rules, std::size_t Index>
+struct WhenUnprovided {
+    bool operator()(const QuestionOf<Rules>& question, auto&, auto&, auto&) const {
+        return Rules[Index].when(question.view) && !Rules[Index].provided(question.view);
+    }
+};
+template <class R>
+void act(const R& rule, const typename R::View& view, Turn<typename R::Data>& turn) {
+    if (rule.act) rule.act(view, turn);
+    if constexpr (requires { turn.next.next_step; }) {
+        if (rule.next_step.empty()) return;
+        turn.next.reason = turn.detail = rule.because;
+        turn.next.next_step = rule.next_step;
+    }
 }
-template <const auto& Rules, std::size_t Index = 0, class Done = mpl::vector<>>
+template <class View, class Data>
+Turn<Data>& answer(const Question<View, Data>& question, RuleId rule, Verdict verdict) {
+    return question.answer.emplace(Turn<Data>{rule, verdict, question.data, {}, {}, {}});
+}
+template <const auto& Rules, std::size_t Index>
+struct Do {
+    template <class Target>
+    void operator()(const QuestionOf<Rules>& question, auto&, auto&, Target&) const {
+        auto& turn = answer(question, Rules[Index].id, Verdict::taken);
+        turn.next.phase = Target::phase;
+        act(Rules[Index], question.view, turn);
+    }
+};
+template <const auto& Rules, std::size_t Index>
+struct Refuse {
+    void operator()(const QuestionOf<Rules>& question, auto&, auto&, auto&) const {
+        answer(question, Rules[Index].id, Verdict::refused);
+    }
+};
+
+// One transition for each row, and a second one for the refusal of a row with a proviso. MSM tries
+// the transitions of a state from the last to the first, so the rows are added in reverse.
+template <const auto& Rules, std::size_t Left = std::size(Rules), class Done = mpl::vector<>>
 constexpr auto transitions() {
-    if constexpr (Index == std::size(Rules)) {
+    if constexpr (Left == 0) {
         return Done();
-    } else if constexpr (connects<Rules>(Index)) {
-        constexpr auto to = Rules[Index].then;
-        using Row = msm::front::Row<In<Rules[Index].phase>, RuleOf<Rules>, In<to>, msm::front::none,
-                                    LeadsThere<to>>;
-        return transitions<Rules, Index + 1, typename mpl::push_back<Done, Row>::type>();
     } else {
-        return transitions<Rules, Index + 1, Done>();
+        using msm::front::none, msm::front::Row;
+        constexpr std::size_t index = Left - 1;
+        using From = In<Rules[index].phase>;
+        using Event = QuestionOf<Rules>;
+        using Taken = std::conditional_t<
+            Rules[index].waits, Row<From, Event, none, none, When<Rules, index>>,
+            Row<From, Event, In<Rules[index].then>, Do<Rules, index>, When<Rules, index>>>;
+        using Refused = Row<From, Event, none, Refuse<Rules, index>, WhenUnprovided<Rules, index>>;
+        using WithRow = typename mpl::push_back<Done, Taken>::type;
+        if constexpr (Rules[index].has_proviso)
+            return transitions<Rules, index, typename mpl::push_back<WithRow, Refused>::type>();
+        else
+            return transitions<Rules, index, WithRow>();
     }
 }
 
 template <const auto& Rules>
 struct Lifecycle : msm::front::state_machine_def<Lifecycle<Rules>> {
-    using initial_state = In<typename RuleOf<Rules>::Phase{}>;  // phase_after replaces it
+    using initial_state = In<typename RuleOf<Rules>::Phase{}>;  // first_matching_rule replaces it
     using no_exception_thrown = int;
     using no_message_queue = int;
     struct transition_table : decltype(transitions<Rules>()) {};
+    void no_transition(const auto&, auto&, int) {}  // a phase without rows is final
 };
 
 // MSM's number of each phase.
@@ -155,40 +204,19 @@ constexpr std::array<int, sizeof...(Index)> state_ids(std::index_sequence<Index.
                                     In<static_cast<Phase>(Index)>>::type::value...};
 }
 
-// The phase that this rule leads to. The machine lives for this one call.
-template <const auto& Rules>
-auto phase_after(const RuleOf<Rules>& rule) {
-    using Machine = msm::back::state_machine<Lifecycle<Rules>>;
-    using Phase = typename RuleOf<Rules>::Phase;
-    constexpr auto ids =
-        state_ids<Machine, Phase>(std::make_index_sequence<enumerators_of<Phase>()>{});
-    Machine machine;
-    int& active = const_cast<int&>(*machine.current_state());  // MSM has no function to set it
-    active = ids[static_cast<std::size_t>(rule.phase)];
-    machine.process_event(rule);
-    return static_cast<Phase>(std::find(ids.begin(), ids.end(), active) - ids.begin());
-}
-
-// The answer of the first rule whose condition holds; nullopt: no rule answers.
+// The answer of the first rule whose condition holds; nullopt: no rule answers. The machine lives
+// for this one call, so that the lifecycle's data stays a plain value.
 template <const auto& Rules, class View, class Data>
 std::optional<Turn<Data>> first_matching_rule(const View& view, const Data& data) {
-    const auto rule = std::find_if(std::begin(Rules), std::end(Rules), [&](const auto& row) {
-        return row.phase == data.phase && row.when(view);
-    });
-    if (rule == std::end(Rules) || rule->waits) return std::nullopt;
-    Turn<Data> turn{rule->id, Verdict::taken, data, {}, {}, {}};
-    if (rule->provided && !rule->provided(view)) {
-        turn.verdict = Verdict::refused;
-        return turn;
-    }
-    if (rule->then != rule->phase) turn.next.phase = phase_after<Rules>(*rule);
-    if (rule->act) rule->act(view, turn);
-    if constexpr (requires { turn.next.next_step; }) {
-        if (!rule->next_step.empty()) {
-            turn.next.reason = turn.detail = rule->because;
-            turn.next.next_step = rule->next_step;
-        }
-    }
+    using Machine = msm::back::state_machine<Lifecycle<Rules>>;
+    using Phase = typename RuleOf<Rules>::Phase;
+    static constexpr auto ids =
+        state_ids<Machine, Phase>(std::make_index_sequence<enumerators_of<Phase>()>{});
+    Machine machine;
+    // MSM has no function that sets the active state.
+    const_cast<int&>(*machine.current_state()) = ids[static_cast<std::size_t>(data.phase)];
+    std::optional<Turn<Data>> turn;
+    machine.process_event(QuestionOf<Rules>{view, data, turn});
     return turn;
 }
 

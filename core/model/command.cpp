@@ -33,6 +33,10 @@ struct NameOf {
     const char* operator()(const ProbeReplicas&) const { return "ProbeReplicas"; }
     const char* operator()(const AskPeers&) const { return "AskPeers"; }
     const char* operator()(const RunBackup&) const { return "RunBackup"; }
+    const char* operator()(const PrepareData&) const { return "PrepareData"; }
+    const char* operator()(const InstallData&) const { return "InstallData"; }
+    const char* operator()(const DiscardPreparedData&) const { return "DiscardPreparedData"; }
+    const char* operator()(const KeepGeneration&) const { return "KeepGeneration"; }
     const char* operator()(const WakeAt&) const { return "WakeAt"; }
     const char* operator()(const ExitAgent&) const { return "ExitAgent"; }
 };

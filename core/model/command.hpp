@@ -37,6 +37,7 @@ struct StartEtcd {
 };
 struct StopEtcd {
     Span grace;
+    MemberId successor = {};  // gets the leadership first, if this member leads; 0: etcd chooses
     bool operator==(const StopEtcd&) const = default;
 };
 // Copies the survivor's data directory, forces a new cluster of one member on the copy, out of
@@ -49,6 +50,41 @@ struct RebuildEtcd {
     std::string peer_url;
     LogIndex bump;
     bool operator==(const RebuildEtcd&) const = default;
+};
+
+// Makes a data directory for a cluster of one member from the source of a restore, beside the
+// volume's data, which etcd may still use. Ends at once when that is done already. Refused as
+// `not_possible`: the source cannot be used. After any other outcome the command is repeated.
+struct PrepareData {
+    OperationId operation;
+    Lineage lineage;
+    Epoch epoch;  // the new one
+    std::string token;
+    std::string name;
+    std::string peer_url;
+    Revision served;  // the highest revision that this agent has seen any member report
+    bool keeps_revisions = false;
+    bool operator==(const PrepareData&) const = default;
+};
+// Sets the volume's data aside, moves the prepared data in, and stamps the identity. Safe to repeat
+// after a crash at any point. Refused as `not_possible`: the prepared data is gone, and nothing was
+// changed.
+struct InstallData {
+    OperationId operation;
+    VolumeIdentity identity;
+    bool operator==(const InstallData&) const = default;
+};
+// Deletes what is left of the source and the prepared data of a restore that has ended. They are
+// copies, and no member has served them.
+struct DiscardPreparedData {
+    OperationId operation;
+    bool operator==(const DiscardPreparedData&) const = default;
+};
+// Makes the configuration of a rollout the one that replicas start with from now on. Safe to
+// repeat, also by another agent.
+struct KeepGeneration {
+    OperationId generation;
+    bool operator==(const KeepGeneration&) const = default;
 };
 
 // The cluster record and the lease.
@@ -165,7 +201,8 @@ using CommandBody =
     std::variant<ExamineDisk, SetAsideData, StampVolume, StartEtcd, StopEtcd, RebuildEtcd,
                  WriteRecord, AcquireLease, ReleaseLease, ListMembers, AddLearner, PromoteMember,
                  RemoveMember, MoveLeader, CompareContent, DisarmCorrupt, ProbeReplicas, WakeAt,
-                 ExitAgent, Compact, Defragment, DisarmNospace, AskPeers, RunBackup>;
+                 ExitAgent, Compact, Defragment, DisarmNospace, AskPeers, RunBackup, PrepareData,
+                 InstallData, DiscardPreparedData, KeepGeneration>;
 
 struct Command {
     CommandId id;

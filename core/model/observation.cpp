@@ -16,6 +16,9 @@ struct NameOf {
     const char* operator()(const RecoveryApproved&) const { return "RecoveryApproved"; }
     const char* operator()(const CommandEnded&) const { return "CommandEnded"; }
     const char* operator()(const PeerReported&) const { return "PeerReported"; }
+    const char* operator()(const OperationRequested&) const { return "OperationRequested"; }
+    const char* operator()(const CancelRequested&) const { return "CancelRequested"; }
+    const char* operator()(const HealthChecked&) const { return "HealthChecked"; }
     const char* operator()(const UnknownObservation&) const { return "UnknownObservation"; }
 };
 

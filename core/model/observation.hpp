@@ -21,12 +21,20 @@
 
 namespace quorate {
 
+// An etcd that an earlier life of the agent has started, and that still runs.
+struct RunningEtcd {
+    std::int32_t pid = 0;
+    std::optional<VolumeIdentity> identity;  // of its volume; absent: it cannot be read
+    bool operator==(const RunningEtcd&) const = default;
+};
+
 // The first event of each life of an agent: of each run of its process. All randomness of the core
 // comes from `entropy`.
 struct AgentStarted {
     Settings settings;
     std::uint64_t entropy = 0;
     Lineage fresh_lineage;  // used only if this agent founds the cluster
+    std::optional<RunningEtcd> running = {};
     bool operator==(const AgentStarted&) const = default;
 };
 struct DesiredSeen {
@@ -67,11 +75,29 @@ struct TimerFired {
 // or its member is removed.
 struct StopRequested {
     bool desired_unread = false;  // the agent could not read the desired replicas first
+    // The replica will be started again and has a long grace period, as a pod in a rollout has. So
+    // its etcd serves until the quorum can spare it. A later request without this ends the wait.
+    bool may_wait = false;
     bool operator==(const StopRequested&) const = default;
 };
 struct RecoveryApproved {
     std::string token;
     bool operator==(const RecoveryApproved&) const = default;
+};
+// A person asks for an operation. Asking twice with one id is asking once.
+struct OperationRequested {
+    Operation operation;
+    bool operator==(const OperationRequested&) const = default;
+};
+struct CancelRequested {
+    OperationId operation;
+    bool operator==(const CancelRequested&) const = default;
+};
+// The result of the agent's checks of its own replica, when it has changed. A member can serve on
+// the connections that it has and yet be unable to carry the cluster through a restart of another.
+struct HealthChecked {
+    std::string problem;  // empty: there is none
+    bool operator==(const HealthChecked&) const = default;
 };
 // An observation that a newer release wrote. The agent keeps its bytes and parks, because it cannot
 // know what it means.
@@ -125,7 +151,8 @@ struct PeerReported {
 // Append new observations at the end: field numbers depend on the position.
 using Observation = std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaProbed, MembersSeen,
                                  EtcdExited, LeaseLost, TimerFired, StopRequested, RecoveryApproved,
-                                 CommandEnded, UnknownObservation, PeerReported>;
+                                 CommandEnded, UnknownObservation, PeerReported, OperationRequested,
+                                 CancelRequested, HealthChecked>;
 
 struct Event {
     EventSeq seq;

@@ -53,6 +53,13 @@ struct Settings {
     Bytes quota;            // of the database; 0: etcd's default
     std::string home;       // ClusterRecord::home of the records that this agent makes
     bool backs_up = false;  // this agent knows a store for backups
+    // The rollout whose configuration this agent has started with (generation_to_start() in
+    // core/rules/operations.hpp); 0: the configuration that the place keeps.
+    OperationId generation = {};
+    // Not empty: why that configuration could not be used. The agent runs with the kept one.
+    std::string generation_failure = {};
+    // Not empty: a new cluster is never founded empty. It begins with a restore of this title.
+    std::string begins_with = {};
     bool operator==(const Settings&) const = default;
 };
 

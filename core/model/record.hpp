@@ -10,6 +10,7 @@
 
 #include "core/base/ids.hpp"
 #include "core/base/small_map.hpp"
+#include "core/model/operation.hpp"
 
 namespace quorate {
 
@@ -45,6 +46,10 @@ struct ReplicaEntry {
     // soon as an older one is about to start. 0: none has served yet.
     Version etcd_version;
     Nonce answers;  // with `empty`: the nonce that replica 0 had announced before
+    // The operation for which this replica has done its part: its etcd has stopped for a restore,
+    // or it is healthy enough for a rollout to restart another replica.
+    OperationId ready_for = {};
+    OperationId generation = {};  // that it ran when it last reported to a rollout
     bool operator==(const ReplicaEntry&) const = default;
 };
 
@@ -71,6 +76,10 @@ struct ClusterRecord {
     // Where the cluster runs, NAMESPACE/NAME in Kubernetes. Under another name this record is a
     // copy, and the cluster may still run at home. Empty: any place counts as home.
     std::string home;
+    // The last operation. It stays after its end, so that its request cannot open it again.
+    std::optional<Operation> operation = {};
+    // The one replica that may be down for a planned restart (core/lifecycles/restart.cpp).
+    std::optional<Ordinal> turn = {};
     bool operator==(const ClusterRecord&) const = default;
 };
 

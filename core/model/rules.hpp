@@ -1,7 +1,7 @@
 // The ids of all rules. A rule is a row of a table; its id appears in the code, the journal, the
 // logs, docs/rules.md and the tests. Never reuse a number: old journals contain it. The last ids of
 // each group are spare, so that a new rule takes the next one without a change of this file, which
-// everything includes. The group R is full.
+// everything includes. The group R is full; J continues it.
 #pragma once
 
 #include <cstdint>
@@ -60,6 +60,20 @@ enum class RuleId : std::uint16_t {
     // migration: another store moves into etcd (core/lifecycles/migration.cpp)
     G01 = 1501, G02, G03, G04, G05, G06, G07, G08, G09, G10, G11, G12, G13, G14, G15, G16, G17, G18,
     G19, G20, G21, G22, G23, G24, G25, G26, G27, G28, G29, G30,
+    // request: a person's request gets into the record (core/lifecycles/request.cpp)
+    O01 = 1601, O02, O03, O04, O05, O06, O07, O08, O09, O10, O11, O12, O13, O14, O15, O16,
+    // restore (core/lifecycles/restore.cpp)
+    W01 = 1701, W02, W03, W04, W05, W06, W07, W08, W09, W10, W11, W12, W13, W14, W15, W16, W17, W18,
+    W19, W20, W21, W22, W23, W24, W25, W26, W27, W28, W29, W30,
+    // rollout: the progress of a rolling restart (core/lifecycles/rollout.cpp)
+    T01 = 1801, T02, T03, T04, T05, T06, T07, T08, T09, T10, T11, T12, T13, T14, T15, T16, T17, T18,
+    T19, T20,
+    // restart: a planned stop of this replica (core/lifecycles/restart.cpp)
+    Y01 = 1901, Y02, Y03, Y04, Y05, Y06, Y07, Y08, Y09, Y10, Y11, Y12, Y13, Y14, Y15, Y16, Y17, Y18,
+    Y19, Y20,
+    // further rules of the replica (core/lifecycles/replica.cpp)
+    J01 = 2001, J02, J03, J04, J05, J06, J07, J08, J09, J10, J11, J12, J13, J14, J15, J16, J17, J18,
+    J19, J20,
 };
 // clang-format on
 
@@ -75,6 +89,10 @@ enum class Machine : std::uint8_t {
     alarm,
     space,
     backup,
+    request,
+    restore,
+    rollout,
+    restart,
 };
 
 enum class Verdict : std::uint8_t {

@@ -84,6 +84,22 @@ struct NotSetAside {
     bool operator==(const NotSetAside&) const = default;
 };
 
+// What this agent knows of operations beyond the record, in this life.
+struct OperationFacts {
+    std::optional<Operation> request;  // the last one that this agent was given
+    Instant requested_at;
+    OperationId cancel;  // that a person last asked this agent to cancel
+    Instant cancel_at;
+    Instant stage_seen_at;  // when this agent first saw the record's operation in its stage
+    Instant turn_seen_at;   // when it first saw the record's turn with its holder, or with none
+    OperationId prepared;   // the last operation for which each of these commands has succeeded
+    OperationId installed;
+    OperationId kept;
+    OperationId impossible;  // for which PrepareData or InstallData was refused for good
+    std::string failure;     // of the last of these commands; empty: it succeeded
+    bool operator==(const OperationFacts&) const = default;
+};
+
 // The agent's knowledge, folded from its events. An instant beside a fact says how old it is.
 struct Facts {
     Settings settings;
@@ -147,6 +163,10 @@ struct Facts {
     std::optional<Reach> reach;  // of this replica's volume; kept while etcd runs on it
     // The older record of `record_there`, while this volume proves no newer one.
     std::optional<ClusterRecord> record_older;
+    OperationFacts operations;
+    bool stop_is_deferred = false;  // StopRequested::may_wait, until `stop_requested` holds
+    std::string health_problem;
+    std::optional<RunningEtcd> found_etcd;  // AgentStarted::running, until that etcd has ended
     bool operator==(const Facts&) const = default;
 };
 
@@ -300,6 +320,57 @@ struct BackupState {
     bool operator==(const BackupState&) const = default;
 };
 
+// How a person's request, or its cancellation, gets into the record.
+enum class RequestPhase : std::uint8_t { idle, recording, cancelling };
+struct RequestState {
+    RequestPhase phase = RequestPhase::idle;
+    Instant request_at;   // OperationFacts::requested_at of the last request that was taken up
+    Instant cancel_at;    // the same for a cancellation
+    OperationId refused;  // the operation whose request or cancellation was last refused
+    std::string refusal;
+    Instant retry_at;
+    bool operator==(const RequestState&) const = default;
+};
+
+enum class RestorePhase : std::uint8_t {
+    idle,
+    preparing,   // the seed makes the data; etcd still serves
+    holding,     // etcd stays stopped
+    installing,  // the seed moves the data in and opens the next epoch
+    parked,
+};
+struct RestoreState {
+    RestorePhase phase = RestorePhase::idle;
+    OperationId discarded;  // the last restore whose prepared data this life has deleted
+    Instant retry_at;
+    std::string reason;  // while parked
+    std::string next_step;
+    bool operator==(const RestoreState&) const = default;
+};
+
+enum class RolloutPhase : std::uint8_t { idle, rolling, keeping, parked };
+struct RolloutState {
+    RolloutPhase phase = RolloutPhase::idle;
+    Instant retry_at;
+    std::string reason;  // while parked
+    std::string next_step;
+    bool operator==(const RolloutState&) const = default;
+};
+
+// A planned stop of this replica: for a rollout, or because its pod is replaced.
+enum class RestartPhase : std::uint8_t {
+    idle,
+    waiting,   // for the turn, and for a quorum that can spare this member
+    checking,  // has the turn, and checks the quorum once more
+    ending,    // the agent stops etcd and exits
+};
+struct RestartState {
+    RestartPhase phase = RestartPhase::idle;
+    Instant since;  // when the stop was first wanted
+    Instant retry_at;
+    bool operator==(const RestartState&) const = default;
+};
+
 struct State {
     EventSeq seq;  // of the last event
     Now now;       // when that event happened
@@ -319,6 +390,10 @@ struct State {
     AlarmState alarm;
     SpaceState space;
     BackupState backup;
+    RequestState request;
+    RestoreState restore;
+    RolloutState rollout;
+    RestartState restart;
     bool operator==(const State&) const = default;
 };
 

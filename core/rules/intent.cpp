@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/memory.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/quorum.hpp"
+#include "core/rules/record_edits.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -60,6 +62,10 @@ PlannedMember planned(const State& state, const ListedMember& listed) {
     }
     if (content_is_undecided(facts) && member.health == MemberHealth::failed &&
         !asks_anew(facts, member))
+        member.health = MemberHealth::quiet;
+    // A replica that has the turn may stop at any moment, so no change may count on it.
+    if (member.health == MemberHealth::serving && member.ordinal &&
+        facts.record->turn == member.ordinal)
         member.health = MemberHealth::quiet;
     member.stuck = is_stuck(state, listed) || (listed.learner && content_is_undecided(facts));
     return member;
@@ -121,6 +127,28 @@ bool names(const std::string& initial_cluster, const ReplicaAddress& address) {
     return ("," + initial_cluster + ",").find(item) != std::string::npos;
 }
 
+bool all_volumes_are_empty(const Facts& facts) {
+    if (!facts.desired || facts.desired->replicas == 0) return false;
+    const std::uint32_t founders =
+        facts.desired->policy == PodManagement::ordered ? 1 : facts.desired->replicas;
+    for (std::uint32_t i = 0; i < founders; ++i) {
+        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+        if (entry == nullptr || entry->claim != VolumeClaim::empty) return false;
+    }
+    return true;
+}
+// An entry that answers this agent's nonce was written after this agent announced it. So that
+// replica's agent has looked in this life and knows of no cluster. That is as good as a report, and
+// also works while host names do not resolve yet.
+bool all_have_answered(const State& state) {
+    const std::vector<Ordinal> silent = silent_peers(state.facts);
+    return std::all_of(silent.begin(), silent.end(), [&](Ordinal peer) {
+        const ReplicaEntry* entry = state.facts.record->replicas.find(peer);
+        return entry != nullptr && entry->claim == VolumeClaim::empty &&
+               entry->answers == next_nonce(state);
+    });
+}
+
 }  // namespace
 
 bool departing(const Facts& facts) {
@@ -132,6 +160,7 @@ bool wants_etcd(const State& state) {
     const Facts& facts = state.facts;
     if (state.replica.phase != ReplicaPhase::serving || !facts.record) return false;
     if (facts.record->rebuild && !rebuild_is_void(facts)) return false;
+    if (restore_holds_etcd(facts)) return false;
     const ReplicaEntry* entry = own_entry(facts);
     if (entry == nullptr || !entry_speaks_for_us(*entry)) return false;
     if (entry->nonce != state.volume.nonce) return false;
@@ -146,6 +175,13 @@ bool wants_etcd(const State& state) {
 bool may_name_founders(const State& state) {
     return state.replica.phase == ReplicaPhase::gathering &&
            state.facts.settings.self == Ordinal{0};
+}
+
+bool cluster_may_begin(const State& state) {
+    const Facts& facts = state.facts;
+    return may_name_founders(state) && facts.record && !is_founded(*facts.record) &&
+           !knows_a_cluster(facts) && all_volumes_are_empty(facts) &&
+           (all_have_answered(state) || all_have_reported(facts, state.now));
 }
 
 bool admission_is_known(const State& state) {
@@ -212,7 +248,7 @@ Span silence_limit(const Facts& facts, Ordinal ordinal) {
 bool quorum_is_lost(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || facts.record->stage == RecordStage::gathering) return false;
-    if (!facts.desired || facts.desired->replicas == 0) return false;
+    if (!facts.desired || facts.desired->replicas == 0 || restore_holds_etcd(facts)) return false;
     // A cluster that still forms has no quorum to lose, as long as it can form.
     const bool only_founder_waits =
         state.replica.phase == ReplicaPhase::parked && is_sole_member(facts);

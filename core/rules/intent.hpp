@@ -21,6 +21,9 @@ bool departing(const Facts& facts);
 // conflicts.
 bool may_name_founders(const State& state);
 
+// This is replica 0, every initial member has an empty volume, and no agent knows of a cluster.
+bool cluster_may_begin(const State& state);
+
 // Every member that the admission names has applied it. A learner without data takes its member id
 // from the first peer that answers, however old that peer's member list is
 // (docs/etcd-facts.md#start). A peer that was cut off still lists the removed member, and the

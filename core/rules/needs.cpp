@@ -16,7 +16,7 @@ constexpr MustKnow members_and_content_known[] = {{members, linearizable},
 // (S6).
 constexpr MustKnow what_is_here[] = {{volume, own_etcd}, {record, cached}, {others, linearizable}};
 // A rebuild begins only on the volume that was approved (X10), works on a copy, and can be
-// repeated.
+// repeated. The data of a restore is moved in only after the record has committed it (W14).
 constexpr MustKnow what_was_ordered[] = {{record, cached}};
 
 struct Needs {
@@ -32,6 +32,7 @@ struct Needs {
     std::span<const MustKnow> operator()(const DisarmNospace&) const { return members_known; }
     std::span<const MustKnow> operator()(const SetAsideData&) const { return what_is_here; }
     std::span<const MustKnow> operator()(const RebuildEtcd&) const { return what_was_ordered; }
+    std::span<const MustKnow> operator()(const InstallData&) const { return what_was_ordered; }
     std::span<const MustKnow> operator()(const auto&) const { return {}; }
 };
 

@@ -267,10 +267,20 @@ ClusterRecord without_rebuild(const Facts& facts) {
     return record;
 }
 
+Epoch next_epoch(const ClusterRecord& record) {
+    return is_founded(record) ? Epoch{record.epoch.value + 1} : Epoch{1};
+}
+
 ClusterRecord with_new_epoch(const Facts& facts) {
     ClusterRecord record = known(facts);
     record.rebuild.reset();
-    record.epoch = Epoch{record.epoch.value + 1};
+    record.turn.reset();
+    if (record.operation && !has_ended(*record.operation) &&
+        std::holds_alternative<Restore>(record.operation->what)) {
+        record.operation->stage = OperationStage::failed;
+        record.operation->failure = "the cluster was rebuilt in the meantime";
+    }
+    record.epoch = next_epoch(record);
     record.token = token_of(record);
     record.home = facts.settings.home;
     record.stage = RecordStage::forming;

@@ -73,4 +73,7 @@ bool own_entry_is_outdated(const State& state);
 std::string initial_cluster(const Facts& facts, const std::vector<Ordinal>& founders);
 std::string initial_cluster(const Facts& facts, const MemberList& list);
 
+// The epoch that with_new_epoch() opens. A cluster that begins with a restore begins with epoch 1.
+Epoch next_epoch(const ClusterRecord& record);
+
 }  // namespace quorate

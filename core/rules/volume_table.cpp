@@ -73,7 +73,8 @@ bool volume_is_busy(const State& state) {
     const ProcessPhase phase = state.process.phase;
     return state.facts.etcd_running ||
            (phase != ProcessPhase::stopped && phase != ProcessPhase::backing_off) ||
-           in_flight<ExamineDisk>(state) || in_flight<StartEtcd>(state);
+           in_flight<ExamineDisk>(state) || in_flight<StartEtcd>(state) ||
+           in_flight<InstallData>(state);
 }
 bool record_is_unreadable(const State& state) {
     return !state.facts.record_unreadable.empty() && !state.facts.stop_requested;
@@ -123,6 +124,7 @@ bool final_mark_is_due(const State& state) {
 
 // The volume, the record and the desired replicas together.
 
+bool restore_has_the_volume(const State& state) { return restore_holds_etcd(state.facts); }
 bool desired_or_record_is_unknown(const State& state) {
     return !state.facts.desired || !state.facts.record_known;
 }
@@ -504,6 +506,7 @@ constexpr std::array table{
     row  <agent_may_leave>                 (X05, leave, "the agent exits"),
     row  <final_mark_is_due>               (X06, write_final_mark, "the agent is about to exit; writes this volume's last log position to the record"),
     waits<agent_may_stop>                  ("the record cannot be written right now"),
+    waits<restore_has_the_volume>          ("a restore needs every member to stay stopped"),
     waits<desired_or_record_is_unknown>    ("the desired replica count or the record has not been read yet"),
     parks<record_went_back>                (X07, "the cluster record was rolled back, and this agent cannot restore the newer version",
                                                  "wait for a replica with data to restore the newer record, or restore it manually", both_revisions),

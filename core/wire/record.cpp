@@ -79,6 +79,10 @@ ClusterRecord readable(ClusterRecord record) {
         entry.initial_cluster = readable(entry.initial_cluster);
     }
     if (record.rebuild) record.rebuild->token = readable(record.rebuild->token);
+    if (record.operation) {
+        record.operation->title = readable(record.operation->title);
+        record.operation->failure = readable(record.operation->failure);
+    }
     return record;
 }
 

@@ -39,7 +39,7 @@ constexpr bool is_inlined = is_one_of<T, CommitSeen, LearnersDiffered, DiskUnrea
 
 // These numbers are random, so a varint would rarely be shorter than eight bytes.
 template <class T>
-constexpr bool is_random = is_one_of<T, MemberId, ClusterId, Nonce>;
+constexpr bool is_random = is_one_of<T, MemberId, ClusterId, Nonce, OperationId>;
 
 struct RandomNumber {};
 
@@ -152,11 +152,16 @@ void describe(Fields<ReplicaEntry>& fields) {
 void describe(Fields<State>& fields) {
     fields.absent_when_fresh(&State::alarm)
         .absent_when_fresh(&State::space)
-        .absent_when_fresh(&State::backup);
+        .absent_when_fresh(&State::backup)
+        .absent_when_fresh(&State::request)
+        .absent_when_fresh(&State::restore)
+        .absent_when_fresh(&State::rollout)
+        .absent_when_fresh(&State::restart);
 }
 void describe(Fields<Facts>& fields) {
     fields.random(&Facts::entropy)
         .absent_when_fresh(&Facts::judged)
+        .absent_when_fresh(&Facts::operations)
         .from(40, &Facts::learners_differed)
         .from(37, &Facts::peers)
         .from(42, &Facts::rebuild_seen_at)

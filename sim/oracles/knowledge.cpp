@@ -45,6 +45,9 @@ struct Impossible {
     std::string operator()(const TimerFired&) const { return {}; }
     std::string operator()(const StopRequested&) const { return {}; }
     std::string operator()(const RecoveryApproved&) const { return {}; }
+    std::string operator()(const OperationRequested&) const { return {}; }
+    std::string operator()(const CancelRequested&) const { return {}; }
+    std::string operator()(const HealthChecked&) const { return {}; }
     std::string operator()(const UnknownObservation&) const { return {}; }
 
   private:

@@ -383,6 +383,12 @@ struct Agent::Execute {
                    return std::nullopt;
                });
     }
+    void operator()(const PrepareData&) const { refuse(Refusal::not_possible, "not modelled"); }
+    void operator()(const InstallData&) const { refuse(Refusal::not_possible, "not modelled"); }
+    void operator()(const DiscardPreparedData&) const {
+        refuse(Refusal::not_possible, "not modelled");
+    }
+    void operator()(const KeepGeneration&) const { refuse(Refusal::not_possible, "not modelled"); }
     void operator()(const ProbeReplicas&) const {}
     void operator()(const AskPeers&) const {}
     void operator()(const RunBackup&) const {}

@@ -149,6 +149,11 @@ TEST(WireEnums, AreThoseOfTheCore) {
     ExpectTheSameNames<AlarmPhase>("AlarmPhase");
     ExpectTheSameNames<SpacePhase>("SpacePhase");
     ExpectTheSameNames<BackupPhase>("BackupPhase");
+    ExpectTheSameNames<OperationStage>("OperationStage");
+    ExpectTheSameNames<RequestPhase>("RequestPhase");
+    ExpectTheSameNames<RestorePhase>("RestorePhase");
+    ExpectTheSameNames<RolloutPhase>("RolloutPhase");
+    ExpectTheSameNames<RestartPhase>("RestartPhase");
     ExpectTheSameNames<HashVerdict>("HashVerdict");
 }
 

@@ -1,0 +1,198 @@
+#include "core/lifecycles/restart.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/facts/evidence.hpp"
+#include "core/lifecycles/table.hpp"
+#include "core/rules/intent.hpp"
+#include "core/rules/operations.hpp"
+#include "core/rules/record_edits.hpp"
+
+namespace quorate {
+namespace {
+
+bool cannot_write(const State& state) { return !may_write_record(state, state.restart.retry_at); }
+bool has_turn(const State& state) {
+    return state.facts.record && state.facts.record->turn == state.facts.settings.self;
+}
+bool lacks_turn(const State& state) { return !has_turn(state); }
+bool own_member_serves(const State& state) {
+    return state.facts.etcd_running && serves(state.facts, state.facts.settings.self);
+}
+
+bool stop_is_deferred(const State& state) { return state.facts.stop_is_deferred; }
+bool generation_is_unwanted(const State& state) {
+    const Facts& facts = state.facts;
+    return runs_unwanted_generation(facts) && facts.halted_because.empty() && facts.desired &&
+           facts.settings.self.value < facts.desired->replicas;
+}
+bool agent_is_stopping(const State& state) { return state.facts.stop_requested; }
+bool stop_is_unwanted(const State& state) {
+    return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state));
+}
+// A rollout must first know which generation this replica runs, or the next one would be restarted
+// in its place.
+bool own_turn_is_over(const State& state) {
+    return has_turn(state) && own_member_serves(state) && !cannot_write(state) &&
+           (running_rollout(state.facts) == nullptr || own_entry(state.facts) == nullptr ||
+            own_entry(state.facts)->ready_for == state.facts.record->operation->id);
+}
+// While a rollout is open, the silence of the holder reverts it first (T05).
+bool turn_is_abandoned(const State& state) {
+    const Facts& facts = state.facts;
+    if (!facts.record || !facts.record->turn || !facts.desired || cannot_write(state) ||
+        !facts.halted_because.empty() || facts.desired->replicas == 0)
+        return false;
+    const Ordinal holder = *facts.record->turn;
+    if (holder.value >= facts.desired->replicas) return true;
+    const bool reverts = running_rollout(facts) != nullptr &&
+                         stage_is(facts, OperationStage::open) && !serves(facts, holder);
+    return !reverts && turn_has_expired(state);
+}
+
+// The other rules of a stop know how to leave a cluster that shrinks or is paused.
+bool replica_is_not_coming_back(const State& state) {
+    const Facts& facts = state.facts;
+    return stop_is_deferred(state) &&
+           (!facts.halted_because.empty() || !facts.record || !facts.desired ||
+            facts.settings.self.value >= facts.desired->replicas);
+}
+// A member that fails one probe may be in an election, as all others are then. So it counts as down
+// only when it stays silent. Without a quorum, a rollout restarts a running etcd only when a person
+// has named its replica: otherwise every member would be restarted at once.
+bool own_member_is_down(const State& state) {
+    const Facts& facts = state.facts;
+    if (!facts.etcd_running) return true;
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    if (own == nullptr || own->status.serves) return false;
+    if (own->status.learner) return stop_is_deferred(state);
+    if (state.now <
+        std::max(own->quiet_since, facts.slept_at) + facts.settings.policy.stability_window)
+        return false;
+    if (stop_is_deferred(state) || another_served(facts)) return true;
+    const Rollout* rollout = running_rollout(facts);
+    return !own->status.refuses_agents && (rollout == nullptr || rollout->only || has_turn(state));
+}
+
+// Followers go first, the highest ordinal first, and the leader goes last.
+bool is_next_of_rollout(const State& state) {
+    const Facts& facts = state.facts;
+    const Ordinal self = facts.settings.self;
+    const auto leader = leader_of(facts);
+    const std::vector<Ordinal> outdated = outdated_replicas(facts);
+    return leader && std::ranges::none_of(outdated, [&](Ordinal other) {
+               return other != self && other != leader && (other > self || leader == self);
+           });
+}
+bool membership_is_settled(const Facts& facts) {
+    const MemberList* list = newest_list(facts);
+    return list != nullptr && list->members.size() == facts.desired->replicas &&
+           voters_of(*list).size() == facts.desired->replicas;
+}
+// A pod that is replaced must go as soon as that is safe. A rollout can wait for a whole cluster.
+bool stop_is_safe(const State& state) {
+    const Facts& facts = state.facts;
+    if (!own_member_serves(state) || !quorum_can_spare_own_member(state)) return false;
+    return stop_is_deferred(state) ||
+           (membership_is_settled(facts) && !unready_replica(facts, facts.settings.self));
+}
+bool stop_is_unsafe(const State& state) { return !stop_is_safe(state); }
+bool turn_may_be_taken(const State& state) {
+    return !state.facts.record->turn && !cannot_write(state) && stop_is_safe(state) &&
+           (stop_is_deferred(state) || is_next_of_rollout(state));
+}
+bool turn_is_still_own(const State& state) { return has_turn(state) && stop_is_safe(state); }
+bool turn_is_useless(const State& state) { return has_turn(state) && !cannot_write(state); }
+// The node may be shutting down while the store is away. Then the probes alone decide.
+bool turn_cannot_be_recorded(const State& state) {
+    return stop_is_deferred(state) && state.facts.record_unwritten && stop_is_safe(state) &&
+           state.now >= state.restart.since + state.facts.settings.policy.command_deadline;
+}
+bool turn_is_being_written(const State& state) { return in_flight<WriteRecord>(state); }
+// The agent with the lease must have seen the turn before it removes a member, or this agent must
+// have seen the removal before it stops. Meanwhile every member is probed once more.
+bool turn_is_too_new(const State& state) {
+    const Facts& facts = state.facts;
+    return state.now < facts.operations.turn_seen_at + facts.settings.policy.probe_period;
+}
+bool stop_is_wanted(const State& state) { return !stop_is_unwanted(state); }
+
+using RestartTurn = Turn<RestartState>;
+
+void write(const State& state, Turn<RestartState>& turn, ClusterRecord record) {
+    turn.next.retry_at = state.now + state.facts.settings.policy.retry_period;
+    turn.commands.emplace_back(proposed(state, std::move(record)));
+}
+void note_time(const State& state, RestartTurn& turn) { turn.next.since = state.now; }
+void go_on(const State&, RestartTurn&) {}
+void take_turn(const State& state, RestartTurn& turn) {
+    ClusterRecord record = *state.facts.record;
+    record.turn = state.facts.settings.self;
+    write(state, turn, std::move(record));
+}
+void end_turn(const State& state, RestartTurn& turn) {
+    ClusterRecord record = *state.facts.record;
+    turn.subject = std::exchange(record.turn, std::nullopt);
+    write(state, turn, std::move(record));
+}
+
+using namespace lifecycle;
+using enum RestartPhase;
+using enum RuleId;
+
+// clang-format off
+constexpr Rule<RestartState> rules[] = {
+    // id  while     when                        do         then
+    {wait, idle,     agent_is_stopping},
+    {Y01,  idle,     stop_is_deferred,           note_time, waiting,
+           "the agent was asked to stop; etcd serves until the quorum can spare it"},
+    {Y02,  idle,     generation_is_unwanted,     note_time, waiting,
+           "this replica must restart with another configuration; waits for its turn"},
+    {Y03,  idle,     own_turn_is_over,           end_turn,  idle,
+           "the replica serves again after its restart; gives the turn back"},
+    {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
+           "the replica with the turn did not come back; frees the turn"},
+
+    {Y05,  waiting,  stop_is_unwanted,           go_on,     idle,
+           "the planned restart is no longer needed"},
+    {Y06,  waiting,  replica_is_not_coming_back, go_on,     ending,
+           "the replica is not desired, or no turn can be given; the agent stops"},
+    {Y07,  waiting,  own_member_is_down,         go_on,     ending,
+           "this member does not serve, so its restart costs nothing; the agent stops"},
+    {Y08,  waiting,  turn_cannot_be_recorded,    go_on,     ending,
+           "the record cannot be written, but the quorum can spare this member; the agent stops"},
+    {Y09,  waiting,  turn_is_still_own,          go_on,     checking,
+           "this replica has the turn already"},
+    {Y10,  waiting,  turn_is_useless,            end_turn,  waiting,
+           "the quorum needs this member for now; gives the turn back"},
+    {Y11,  waiting,  turn_is_abandoned,          end_turn,  waiting,
+           "the replica with the turn did not come back; frees the turn"},
+    {Y12,  waiting,  turn_may_be_taken,          take_turn, checking,
+           "the quorum can spare this member; takes the turn to restart"},
+
+    {wait, checking, turn_is_being_written},
+    {Y13,  checking, stop_is_unwanted,           go_on,     idle,
+           "the planned restart is no longer needed"},
+    {Y14,  checking, replica_is_not_coming_back, go_on,     ending,
+           "the replica is not desired, or no turn can be given; the agent stops"},
+    {Y15,  checking, lacks_turn,                 go_on,     waiting,
+           "this replica did not get the turn"},
+    {Y16,  checking, stop_is_unsafe,             go_on,     waiting,
+           "the quorum can no longer spare this member"},
+    {wait, checking, turn_is_too_new},
+    {Y17,  checking, stop_is_wanted,             go_on,     ending,
+           "this replica has the turn, and the quorum can spare it; the agent stops"},
+};
+// clang-format on
+
+}  // namespace
+
+std::optional<Turn<RestartState>> turn_restart(const State& state) {
+    return lifecycle::first_matching_rule<rules>(state, state.restart);
+}
+
+std::span<const RuleText> restart_rules() { return lifecycle::texts<rules>; }
+
+}  // namespace quorate

@@ -1,0 +1,194 @@
+#include "core/rules/operations.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.hpp"
+#include "core/base/mix.hpp"
+#include "core/facts/evidence.hpp"
+#include "core/rules/quorum.hpp"
+#include "core/rules/record_edits.hpp"
+
+namespace quorate {
+namespace {
+
+bool is_in_scope(const Rollout& rollout, Ordinal ordinal) {
+    return !rollout.only || *rollout.only == ordinal;
+}
+
+bool is_withdrawn(const Operation& operation) {
+    return operation.stage == OperationStage::reverting ||
+           operation.stage == OperationStage::cancelled ||
+           operation.stage == OperationStage::failed;
+}
+
+// The replica of a voter that serves and is not about to be removed.
+std::optional<Ordinal> reliable_replica_of(const Facts& facts, const ListedMember& member) {
+    const auto ordinal = ordinal_of(facts, member);
+    if (member.learner || !ordinal || ordinal == facts.settings.self) return std::nullopt;
+    if (!serves(facts, *ordinal) || facts.diverged.contains(member.id)) return std::nullopt;
+    return ordinal->value < facts.desired->replicas ? ordinal : std::nullopt;
+}
+
+}  // namespace
+
+const Operation* running_operation(const Facts& facts) {
+    if (!facts.record || !facts.record->operation) return nullptr;
+    return has_ended(*facts.record->operation) ? nullptr : &*facts.record->operation;
+}
+const Restore* running_restore(const Facts& facts) {
+    const Operation* operation = running_operation(facts);
+    return operation == nullptr ? nullptr : std::get_if<Restore>(&operation->what);
+}
+const Rollout* running_rollout(const Facts& facts) {
+    const Operation* operation = running_operation(facts);
+    return operation == nullptr ? nullptr : std::get_if<Rollout>(&operation->what);
+}
+bool stage_is(const Facts& facts, OperationStage stage) {
+    return facts.record && facts.record->operation && facts.record->operation->stage == stage;
+}
+
+std::string refusal_of(const Operation& request, const Facts& facts) {
+    if (!facts.record_unreadable.empty())
+        return "the cluster record cannot be read: " + facts.record_unreadable;
+    // A rollout that cannot go back must not keep a person from repairing the cluster.
+    if (const Operation* running = running_operation(facts))
+        if (running->stage != OperationStage::reverting)
+            return "another operation is under way: " + running->title;
+    const auto* restore = std::get_if<Restore>(&request.what);
+    const auto replica = restore != nullptr ? restore->seed : std::get<Rollout>(request.what).only;
+    if (facts.desired->replicas == 0) return "the cluster is paused";
+    if (replica && replica->value >= facts.desired->replicas)
+        return "replica " + std::to_string(replica->value) + " is beyond the desired replica count";
+    if (restore == nullptr)
+        return facts.record && is_founded(*facts.record) ? "" : "there is no cluster yet";
+    if (request.epoch != Epoch{} && (!facts.record || request.epoch != facts.record->epoch))
+        return "the cluster was restored or rebuilt after the plan was made";
+    return {};
+}
+
+ClusterRecord with_request(const Facts& facts, Operation request) {
+    ClusterRecord record = facts.record.value_or(ClusterRecord{});
+    if (!facts.record) {
+        record.lineage = facts.fresh_lineage;
+        record.epoch = Epoch{1};
+    }
+    request.epoch = record.epoch;
+    request.stage = OperationStage::open;
+    request.title = request.title.substr(0, limits::detail_max);
+    request.failure.clear();
+    record.operation = std::move(request);
+    return record;
+}
+
+ClusterRecord with_stage(const Facts& facts, OperationStage stage, std::string failure) {
+    ClusterRecord record = *facts.record;
+    record.operation->stage = stage;
+    // A longer text would not fit into one line of `quorate status`, nor into a small record.
+    record.operation->failure = failure.substr(0, 2 * limits::detail_max);
+    return record;
+}
+
+ClusterRecord with_restored_epoch(const Facts& facts) {
+    ClusterRecord record = with_new_epoch(facts);
+    record.operation = facts.record->operation;
+    record.operation->stage = OperationStage::done;
+    ReplicaEntry& seed = record.replicas[facts.settings.self];
+    seed.nonce = restored_identity(facts).nonce;
+    seed.nonce_next = Nonce{};
+    return record;
+}
+
+VolumeIdentity restored_identity(const Facts& facts) {
+    VolumeIdentity identity;
+    identity.lineage = facts.record->lineage;
+    identity.epoch = next_epoch(*facts.record);
+    identity.ordinal = facts.settings.self;
+    identity.nonce = Nonce{scramble(facts.record->operation->id.value) | 1};
+    identity.data_seen = true;
+    // If the store loses the record now, this copy lets the seed finish the restore.
+    if (facts.settings.policy.record_copies) identity.record = facts.record;
+    return identity;
+}
+
+OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {
+    if (!record.operation || has_ended(*record.operation) || is_withdrawn(*record.operation))
+        return {};
+    const auto* rollout = std::get_if<Rollout>(&record.operation->what);
+    return rollout != nullptr && is_in_scope(*rollout, self) ? record.operation->id : OperationId{};
+}
+
+bool runs_unwanted_generation(const Facts& facts) {
+    if (!facts.record || !facts.record->operation) return false;
+    const Operation& operation = *facts.record->operation;
+    const bool runs_it = facts.settings.generation == operation.id;
+    if (is_withdrawn(operation)) return runs_it && facts.settings.generation_failure.empty();
+    return !runs_it && generation_to_start(*facts.record, facts.settings.self) == operation.id;
+}
+
+std::vector<Ordinal> outdated_replicas(const Facts& facts) {
+    std::vector<Ordinal> outdated;
+    const Rollout* rollout = running_rollout(facts);
+    if (rollout == nullptr || !facts.desired) return outdated;
+    const Operation& operation = *facts.record->operation;
+    for (std::uint32_t i = 0; i < facts.desired->replicas; ++i) {
+        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+        const bool runs_it = entry != nullptr && entry->generation == operation.id;
+        if (is_in_scope(*rollout, Ordinal{i}) && runs_it == is_withdrawn(operation))
+            outdated.push_back(Ordinal{i});
+    }
+    return outdated;
+}
+
+std::optional<Ordinal> unready_replica(const Facts& facts, Ordinal except) {
+    for (std::uint32_t i = 0; i < facts.desired->replicas; ++i) {
+        if (Ordinal{i} == except) continue;
+        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+        const bool has_reported =
+            running_rollout(facts) == nullptr ||
+            (entry != nullptr && entry->ready_for == facts.record->operation->id);
+        if (!has_reported || !serves(facts, Ordinal{i})) return Ordinal{i};
+    }
+    return std::nullopt;
+}
+
+bool quorum_can_spare_own_member(const State& state) {
+    const Facts& facts = state.facts;
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr || state.now < awake_since(facts)) return false;
+    const std::size_t voters = voters_of(*list).size();
+    const auto reliable =
+        static_cast<std::size_t>(std::ranges::count_if(list->members, [&](const auto& member) {
+            return reliable_replica_of(facts, member).has_value();
+        }));
+    if (facts.desired->replicas < 3 && voters <= facts.desired->replicas)
+        return reliable + 1 >= voters;
+    return reliable >= quorum(voters);
+}
+
+MemberId successor_of_own_member(const Facts& facts) {
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr || !facts.desired) return {};
+    MemberId successor;
+    Instant latest;
+    for (const ListedMember& member : list->members) {
+        const auto ordinal = reliable_replica_of(facts, member);
+        if (!ordinal || facts.probes.find(*ordinal)->healthy_since <= latest) continue;
+        latest = facts.probes.find(*ordinal)->healthy_since;
+        successor = member.id;
+    }
+    return successor;
+}
+
+bool turn_has_expired(const State& state) {
+    const Facts& facts = state.facts;
+    const Policy& policy = facts.settings.policy;
+    const Instant since = std::max(facts.operations.turn_seen_at, facts.slept_at);
+    return facts.record->turn && state.now >= since + policy.stop_grace + policy.unresponsive_after;
+}
+
+bool may_write_record(const State& state, Instant retry_at) {
+    return !record_is_busy(state) && state.now >= retry_at;
+}
+
+}  // namespace quorate
