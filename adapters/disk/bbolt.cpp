@@ -62,9 +62,8 @@ std::optional<Meta> parse_meta(std::string_view page) {
 
 Result<std::optional<Meta>> read_meta(const File& file, std::uint64_t offset) {
     std::string page(page_header_size + meta_size, '\0');
-    auto got = file.read_at(offset, page);
-    if (!got) return tl::unexpected(got.error());
-    page.resize(*got);
+    auto got = QUORATE_TRY(file.read_at(offset, page));
+    page.resize(got);
     return parse_meta(page);
 }
 
@@ -88,14 +87,13 @@ Result<Meta> read_metas(const File& file) {
     auto first = read_meta(file, 0);
     if (!first) return tl::unexpected(first.error());
     if (*first && !plausible((*first)->page_size)) first = std::optional<Meta>();
-    auto second = read_second_meta(file, *first);
-    if (!second) return tl::unexpected(second.error());
-    if (!*first && !*second) {
+    auto second = QUORATE_TRY(read_second_meta(file, *first));
+    if (!*first && !second) {
         return refused("the db is damaged: neither meta page is valid", file.path().string());
     }
-    if (!*first) return **second;
-    if (!*second) return **first;
-    return (*first)->transaction > (*second)->transaction ? **first : **second;
+    if (!*first) return *second;
+    if (!second) return **first;
+    return (*first)->transaction > second->transaction ? **first : *second;
 }
 
 std::optional<MemberId> parse_member_id(std::string_view digits) {
@@ -222,9 +220,7 @@ class Walk {
 
     // Reads the list of free pages only for its length.
     Result<std::vector<bool>> used_pages() {
-        if (meta_.free_list != UINT64_MAX)
-            if (auto list = read_page(meta_.free_list, 0); !list)
-                return tl::unexpected(list.error());
+        if (meta_.free_list != UINT64_MAX) QUORATE_TRY(read_page(meta_.free_list, 0));
         for (std::size_t id = 0; id < std::min<std::size_t>(2, seen_.size()); ++id)
             seen_[id] = true;
         return std::move(seen_);
@@ -240,9 +236,8 @@ class Walk {
 
     Result<void> walk_page(std::uint64_t id, Bucket& bucket, int depth) {
         if (depth > depth_max) return damaged(id, "exceeds the maximum tree depth");
-        const auto image = read_page(id, static_cast<std::size_t>(depth));
-        if (!image) return tl::unexpected(image.error());
-        const Page page(*image, id * meta_.page_size);
+        const auto image = QUORATE_TRY(read_page(id, static_cast<std::size_t>(depth)));
+        const Page page(image, id * meta_.page_size);
         if (page.flags() == branch_page) return walk_branch(id, page, bucket, depth);
         if (page.flags() == leaf_page) return walk_leaf(id, page, bucket, depth);
         return damaged(id, "is neither a branch page nor a leaf page");
@@ -256,9 +251,8 @@ class Walk {
         seen_[id] = true;
         std::string& image = images_[depth];
         image.resize(std::max<std::size_t>(image.size(), meta_.page_size));
-        const auto got = file_.read_at(id * meta_.page_size, image);
-        if (!got) return tl::unexpected(got.error());
-        if (*got < meta_.page_size) return damaged(id, "extends past the end of the file");
+        const auto got = QUORATE_TRY(file_.read_at(id * meta_.page_size, image));
+        if (got < meta_.page_size) return damaged(id, "extends past the end of the file");
         if (load_le64(image) != id) return damaged(id, "has the wrong page ID");
         const std::uint64_t size =
             (std::uint64_t{load_le32(std::string_view(image).substr(12))} + 1) * meta_.page_size;
@@ -274,17 +268,15 @@ class Walk {
             seen_[next] = true;
         }
         image.resize(size);
-        if (*got < size)
-            if (auto rest = fill(id, *got, image); !rest) return tl::unexpected(rest.error());
+        if (got < size) QUORATE_TRY(fill(id, got, image));
         return image;
     }
 
     // Reads what comes after the first `done` bytes of the page.
     Result<void> fill(std::uint64_t id, std::size_t done, std::string& image) {
         const std::span<char> rest = std::span(image).subspan(done);
-        auto got = file_.read_at(id * meta_.page_size + done, rest);
-        if (!got) return tl::unexpected(got.error());
-        if (*got < rest.size()) return damaged(id, "extends past the end of the file");
+        auto got = QUORATE_TRY(file_.read_at(id * meta_.page_size + done, rest));
+        if (got < rest.size()) return damaged(id, "extends past the end of the file");
         return {};
     }
 
@@ -293,7 +285,7 @@ class Walk {
         for (std::size_t i = 0; i < page.count(); ++i) {
             const auto element = page.branch_element(i);
             if (!element) return damaged(id, "has an element that points outside the page");
-            if (auto walked = walk_page(element->child, bucket, depth + 1); !walked) return walked;
+            QUORATE_TRY(walk_page(element->child, bucket, depth + 1));
         }
         return {};
     }
@@ -312,7 +304,7 @@ class Walk {
             if (element->flags == bucket_element) {
                 if (bucket.kind != Bucket::Kind::top)
                     return damaged(id, "has a nested bucket, which etcd never creates");
-                if (auto walked = walk_bucket(id, page, *element, depth); !walked) return walked;
+                QUORATE_TRY(walk_bucket(id, page, *element, depth));
             } else if (bucket.kind == Bucket::Kind::named) {
                 see_({bucket.name, element->key, element->value, page.offset_of(element->value)});
             }
@@ -359,67 +351,57 @@ struct OpenDb {
     Meta meta;
 };
 Result<OpenDb> open_db(const fs::path& path) {
-    auto file = File::open(path);
-    if (!file) return tl::unexpected(file.error());
-    auto meta = read_metas(*file);
-    if (!meta) return tl::unexpected(meta.error());
-    if (!plausible(meta->page_size))
+    auto file = QUORATE_TRY(File::open(path));
+    auto meta = QUORATE_TRY(read_metas(file));
+    if (!plausible(meta.page_size))
         return refused("the db is damaged: invalid page size", path.string());
-    return OpenDb{std::move(*file), *meta};
+    return OpenDb{std::move(file), meta};
 }
 
 }  // namespace
 
 Result<DbFacts> read_db(const fs::path& path) {
-    auto db = open_db(path);
-    if (!db) return tl::unexpected(db.error());
+    auto db = QUORATE_TRY(open_db(path));
     Gatherer gatherer;
     const SeeRecord see = [&](const DbRecord& record) {
         gatherer.see(record.bucket, record.key, record.value);
     };
-    if (auto walked = Walk(db->file, db->meta, see).run(); !walked)
-        return tl::unexpected(walked.error());
+    QUORATE_TRY(Walk(db.file, db.meta, see).run());
     DbFacts facts = std::move(gatherer).facts();
-    facts.transaction = db->meta.transaction;
+    facts.transaction = db.meta.transaction;
     return facts;
 }
 
 Result<DbPages> walk_db(const fs::path& path, const SeeRecord& see) {
-    auto db = open_db(path);
-    if (!db) return tl::unexpected(db.error());
-    Walk walk(db->file, db->meta, see);
-    if (auto walked = walk.run(); !walked) return tl::unexpected(walked.error());
-    auto used = walk.used_pages();
-    if (!used) return tl::unexpected(used.error());
-    return DbPages{db->meta.page_size, std::move(*used)};
+    auto db = QUORATE_TRY(open_db(path));
+    Walk walk(db.file, db.meta, see);
+    QUORATE_TRY(walk.run());
+    auto used = QUORATE_TRY(walk.used_pages());
+    return DbPages{db.meta.page_size, std::move(used)};
 }
 
 Result<void> walk_db_without(const fs::path& path, const std::string& bucket,
                              const SeeRecord& see) {
-    auto db = open_db(path);
-    if (!db) return tl::unexpected(db.error());
+    auto db = QUORATE_TRY(open_db(path));
     FirstBucket skipped{.name = bucket};
-    Walk walk(db->file, db->meta, see);
+    Walk walk(db.file, db.meta, see);
     walk.skip(skipped);
     return walk.run();
 }
 
 Result<FirstBucket> walk_db_after(const fs::path& path, const std::string& name,
                                   const SeeRecord& see) {
-    auto db = open_db(path);
-    if (!db) return tl::unexpected(db.error());
+    auto db = QUORATE_TRY(open_db(path));
     FirstBucket first{.name = name};
-    Walk walk(db->file, db->meta, see);
+    Walk walk(db.file, db.meta, see);
     walk.skip(first);
-    if (auto walked = walk.run(); !walked) return tl::unexpected(walked.error());
-    const auto used = walk.used_pages();
-    if (!used) return tl::unexpected(used.error());
-    const auto others = std::find(used->begin() + 2, used->end(), true);  // after the meta pages
-    const auto end = static_cast<std::uint64_t>(others - used->begin());
-    if (first.root == 0 || first.root >= end ||
-        std::find(others, used->end(), false) != used->end())
+    QUORATE_TRY(walk.run());
+    const auto used = QUORATE_TRY(walk.used_pages());
+    const auto others = std::find(used.begin() + 2, used.end(), true);  // after the meta pages
+    const auto end = static_cast<std::uint64_t>(others - used.begin());
+    if (first.root == 0 || first.root >= end || std::find(others, used.end(), false) != used.end())
         return refused("the db does not begin with bucket " + name, path.string());
-    first.end = end * db->meta.page_size;
+    first.end = end * db.meta.page_size;
     return first;
 }
 

@@ -69,10 +69,9 @@ Result<Start> find_start(const fs::path& snap, const WalFacts& wal) {
     for (const LogPosition record : records) {
         start.newest_record = std::max(start.newest_record, record.index);
     }
-    auto newest = newest_usable_snap(snap, records);
-    if (!newest) return tl::unexpected(newest.error());
-    start.snapshot = newest->position;
-    start.v2_store = std::move(newest->v2_store);
+    auto newest = QUORATE_TRY(newest_usable_snap(snap, records));
+    start.snapshot = newest.position;
+    start.v2_store = std::move(newest.v2_store);
     return start;
 }
 
@@ -112,16 +111,14 @@ std::string fault_of_log(const WalFacts& wal, const Start& start, const DiskRepo
 Result<std::optional<DbFacts>> read_db_to_open(const Paths& paths, LogIndex snapshot) {
     std::optional<DbFacts> own;
     if (db_present(paths.db)) {
-        auto db = read_db(paths.db);
-        if (!db) return tl::unexpected(db.error());
-        own = std::move(*db);
+        auto db = QUORATE_TRY(read_db(paths.db));
+        own = std::move(db);
     }
     if (own && own->consistent_index >= snapshot) return own;
     const fs::path sent = snap_db_path(paths.snap, snapshot);
     if (!db_present(sent)) return own;
-    auto db = read_db(sent);
-    if (!db) return tl::unexpected(db.error());
-    return std::optional<DbFacts>(std::move(*db));
+    auto db = QUORATE_TRY(read_db(sent));
+    return std::optional<DbFacts>(std::move(db));
 }
 
 // Why db and WAL do not belong together; empty when they do.
@@ -183,24 +180,21 @@ void fill_stores(const DbFacts& db, const LogFacts& log, DiskReport& report) {
 // Reads the WAL into the report. nullopt when it is damaged; the report then has the fault.
 Result<std::optional<LogFacts>> take_wal(const Paths& paths, DiskReport& report) {
     auto wal = read_wal(paths.wal);
-    auto sound = readable(wal, report);
-    if (!sound) return tl::unexpected(sound.error());
-    if (!*sound) return std::optional<LogFacts>();
-    auto start = find_start(paths.snap, *wal);
-    if (!start) return tl::unexpected(start.error());
-    fill_from_wal(*wal, *start, report);
-    if (std::string fault = fault_of_log(*wal, *start, report); !fault.empty()) {
+    auto sound = QUORATE_TRY(readable(wal, report));
+    if (!sound) return std::optional<LogFacts>();
+    auto start = QUORATE_TRY(find_start(paths.snap, *wal));
+    fill_from_wal(*wal, start, report);
+    if (std::string fault = fault_of_log(*wal, start, report); !fault.empty()) {
         mark_unreadable(report, std::move(fault));
     }
-    return std::optional<LogFacts>({std::move(*wal), std::move(*start)});
+    return std::optional<LogFacts>({std::move(*wal), std::move(start)});
 }
 
 // Reads the db into the report, and compares it with the WAL where there is one to compare with.
 Result<void> take_db(const Paths& paths, const std::optional<LogFacts>& log, DiskReport& report) {
     const auto db = read_db_to_open(paths, report.snapshot_index);
-    const auto sound = readable(db, report);
-    if (!sound) return tl::unexpected(sound.error());
-    if (!*sound) return {};
+    const auto sound = QUORATE_TRY(readable(db, report));
+    if (!sound) return {};
     if (*db) fill_from_db(**db, report);
     if (!log) return {};
     std::string fault = *db ? fault_of_pair(**db, log->wal, report) : fault_of_no_db(report);
@@ -218,9 +212,8 @@ DiskShape shape_at_sight(const Paths& paths, bool has_wal, LogIndex snapshot) {
 
 // Snapshots mean that there was data here. The shape `empty` would allow a fresh start over it.
 Result<void> look_for_orphans(const Paths& paths, DiskReport& report) {
-    auto names = names_in(paths.snap);
-    if (!names) return tl::unexpected(names.error());
-    for (const std::string& name : *names) {
+    auto names = QUORATE_TRY(names_in(paths.snap));
+    for (const std::string& name : names) {
         if (fs::path(name).extension() != ".snap") continue;
         mark_unreadable(report, "snapshots exist, but the WAL and the db are missing (" +
                                     (paths.snap / name).string() + ")");
@@ -229,14 +222,13 @@ Result<void> look_for_orphans(const Paths& paths, DiskReport& report) {
 }
 
 Result<void> examine_parts(const Paths& paths, DiskReport& report) {
-    auto segments = wal_segments(paths.wal);
-    if (!segments) return tl::unexpected(segments.error());
-    auto wal = segments->empty() ? Result<std::optional<LogFacts>>() : take_wal(paths, report);
-    if (!wal) return tl::unexpected(wal.error());
-    const DiskShape shape = shape_at_sight(paths, !segments->empty(), report.snapshot_index);
+    auto segments = QUORATE_TRY(wal_segments(paths.wal));
+    auto wal =
+        QUORATE_TRY(segments.empty() ? Result<std::optional<LogFacts>>() : take_wal(paths, report));
+    const DiskShape shape = shape_at_sight(paths, !segments.empty(), report.snapshot_index);
     if (report.fault.empty()) report.shape = shape;
     if (shape == DiskShape::empty) return look_for_orphans(paths, report);
-    return take_db(paths, *wal, report);
+    return take_db(paths, wal, report);
 }
 
 Result<void> examine_stopped(const Paths& paths, DiskReport& report) {
@@ -249,9 +241,8 @@ Result<void> examine_stopped(const Paths& paths, DiskReport& report) {
 Result<void> examine_running(const Paths& paths, DiskReport& report) {
     DiskReport glimpse = report;
     if (examine_stopped(paths, glimpse)) report = glimpse;
-    auto segments = wal_segments(paths.wal);
-    if (!segments) return tl::unexpected(segments.error());
-    report.shape = shape_at_sight(paths, !segments->empty(), report.snapshot_index);
+    auto segments = QUORATE_TRY(wal_segments(paths.wal));
+    report.shape = shape_at_sight(paths, !segments.empty(), report.snapshot_index);
     report.fault.clear();
     report.stores.reset();  // read at two moments, they may differ without a fault
     return {};
@@ -266,9 +257,8 @@ Result<void> measure_space(const fs::path& data_directory, DiskReport& report) {
         return failed("determine the free space", errno, nearest);
     }
     report.bytes_free.value = std::uint64_t{facts.f_bavail} * facts.f_frsize;
-    auto used = allocated_below(data_directory / "member");
-    if (!used) return tl::unexpected(used.error());
-    report.bytes_used.value = *used;
+    auto used = QUORATE_TRY(allocated_below(data_directory / "member"));
+    report.bytes_used.value = used;
     return {};
 }
 
@@ -296,7 +286,7 @@ Result<DiskReport> examine_volume(const Volume& volume) {
     if (auto there = refuse_broken_link(data_directory); !there) {
         return tl::unexpected(there.error());
     }
-    if (auto taken = take_identity(volume, report); !taken) return tl::unexpected(taken.error());
+    QUORATE_TRY(take_identity(volume, report));
     if (auto measured = measure_space(data_directory, report); !measured) {
         return tl::unexpected(measured.error());
     }
@@ -324,10 +314,9 @@ Result<bool> db_in_use(const fs::path& data_directory) {
 
 Result<void> examine_etcd(const fs::path& data_directory, DiskReport& report) {
     const Paths paths = paths_of(data_directory);
-    auto in_use = db_in_use(data_directory);
-    if (!in_use) return tl::unexpected(in_use.error());
-    report.in_use = *in_use;
-    return *in_use ? examine_running(paths, report) : examine_stopped(paths, report);
+    auto in_use = QUORATE_TRY(db_in_use(data_directory));
+    report.in_use = in_use;
+    return in_use ? examine_running(paths, report) : examine_stopped(paths, report);
 }
 
 Result<DiskReport> examine(const Volume& volume) {

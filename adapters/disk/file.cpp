@@ -58,7 +58,7 @@ Result<void> sync_tree(const fs::path& directory) {
         if (!entry->is_regular_file(error) && !entry->is_directory(error)) {
             return refused("neither a file nor a directory", entry->path().string());
         }
-        if (auto synced = sync(entry->path()); !synced) return synced;
+        QUORATE_TRY(sync(entry->path()));
     }
     if (error) return failed("list the directory", error.value(), directory);
     return sync(directory);

@@ -109,9 +109,8 @@ MemberFiles files_of_member(const std::filesystem::path& member) {
 
 Result<MemberLog> read_member_log(const MemberFiles& files) {
     MemberLog log;
-    const auto segments = wal_segments(files.wal);
-    if (!segments) return tl::unexpected(segments.error());
-    if (segments->empty()) {
+    const auto segments = QUORATE_TRY(wal_segments(files.wal));
+    if (segments.empty()) {
         log.fault = "is missing";
         return log;
     }
@@ -136,11 +135,10 @@ Result<MemberLog> read_member_log(const MemberFiles& files) {
     log.is_ahead |= applied < snapshot || applied.value + 1 < wal->first_index.value;
     log.cluster = wal->cluster_id;
     log.end = std::to_string(wal->last.index.value) + " " + std::to_string(wal->end.crc);
-    const auto snap = newest_usable_snap(files.snap, wal->snapshots);
-    if (!snap) return tl::unexpected(snap.error());
-    log.v2_keys = count_v2_keys(*snap, v2_requests);
+    const auto snap = QUORATE_TRY(newest_usable_snap(files.snap, wal->snapshots));
+    log.v2_keys = count_v2_keys(snap, v2_requests);
     // What the log no longer has is only in a .snap file.
-    if (snap->position.index.value + 1 < wal->first_index.value) log.v2_keys.reset();
+    if (snap.position.index.value + 1 < wal->first_index.value) log.v2_keys.reset();
     return log;
 }
 

@@ -69,10 +69,9 @@ std::optional<UsableSnap> parse_snap_file(std::string_view bytes) {
 
 Result<UsableSnap> newest_usable_snap(const fs::path& directory,
                                       const std::vector<LogPosition>& records) {
-    auto names = names_in(directory);
-    if (!names) return tl::unexpected(names.error());
+    auto names = QUORATE_TRY(names_in(directory));
     // <term>-<index>.snap in fixed-width hex digits: the last name is the newest snapshot.
-    for (auto name = names->rbegin(); name != names->rend(); ++name) {
+    for (auto name = names.rbegin(); name != names.rend(); ++name) {
         if (fs::path(*name).extension() != ".snap") continue;
         auto bytes = read_file(directory / *name, snap_size_max);
         if (!bytes && bytes.error().kind != FailureKind::refused) {

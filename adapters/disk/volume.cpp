@@ -32,9 +32,8 @@ WorkDirectory etcd_of(const Volume& volume) {
 }
 
 Result<void> refuse_in_use(const fs::path& data_directory) {
-    auto in_use = db_in_use(data_directory);
-    if (!in_use) return tl::unexpected(in_use.error());
-    if (*in_use) {
+    auto in_use = QUORATE_TRY(db_in_use(data_directory));
+    if (in_use) {
         return refused("the data directory is in use; stop the etcd process that uses it",
                        data_directory.string());
     }
@@ -67,7 +66,7 @@ Result<void> stamp_identity(const Volume& volume, const VolumeIdentity& identity
                 identity.lineage.value + "\"",
             path.string());
     }
-    if (auto made = make_directory(volume.root); !made) return made;
+    QUORATE_TRY(make_directory(volume.root));
     return replace_file(path, identity_text(identity));
 }
 
@@ -93,21 +92,19 @@ fs::path written_ahead(const Volume& volume) { return volume.root / "identity.se
 // Called before the data is moved, so that after a crash in between both the note and the data
 // exist. An empty volume whose etcd once wrote data must not look like a volume that never had any.
 Result<void> note_data_seen(const Volume& volume) {
-    const auto identity = identity_to_come(volume);
-    if (!identity) return tl::unexpected(identity.error());
-    if (!*identity) return {};
+    const auto identity = QUORATE_TRY(identity_to_come(volume));
+    if (!identity) return {};
     const auto ahead = read_file(written_ahead(volume), identity_size_max);
-    if (ahead && *ahead == identity_text(**identity))
+    if (ahead && *ahead == identity_text(*identity))
         return move_durably(written_ahead(volume), volume.root / "identity");
-    return stamp_identity(volume, **identity);
+    return stamp_identity(volume, *identity);
 }
 
 Result<void> prepare(const Volume& volume) {
-    const auto identity = identity_to_come(volume);
-    if (!identity) return tl::unexpected(identity.error());
+    const auto identity = QUORATE_TRY(identity_to_come(volume));
     Result<void> written;
-    if (*identity)
-        written = replace_file(written_ahead(volume), identity_text(**identity));
+    if (identity)
+        written = replace_file(written_ahead(volume), identity_text(*identity));
     else
         ::unlink(written_ahead(volume).c_str());
     if (!written) return written;
@@ -123,11 +120,9 @@ void leave_identity(const Volume& volume, const fs::path& folder) {
 
 Result<fs::path> set_aside_stopped(const Volume& volume, const SetAside& how) {
     if (!present(data_of(volume))) return fs::path();
-    if (auto stopped = refuse_in_use(data_directory_of(volume)); !stopped)
-        return tl::unexpected(stopped.error());
-    if (auto movable = refuse_mounts_in_data(volume); !movable)
-        return tl::unexpected(movable.error());
-    if (auto noted = note_data_seen(volume); !noted) return tl::unexpected(noted.error());
+    QUORATE_TRY(refuse_in_use(data_directory_of(volume)));
+    QUORATE_TRY(refuse_mounts_in_data(volume));
+    QUORATE_TRY(note_data_seen(volume));
     auto moved = quorate::set_aside(etcd_of(volume), how.reason, how.at);
     if (moved && !moved->empty()) leave_identity(volume, *moved);
     return moved;
@@ -155,9 +150,8 @@ Result<std::vector<Kept>> kept_at(const std::vector<Place>& places) {
         auto some = kept_in(place.folder, place.prefix);
         if (!some) return some;
         for (Kept& kept : *some) {
-            auto size = allocated_below(kept.path);
-            if (!size) return tl::unexpected(size.error());
-            kept.bytes.value = *size;
+            auto size = QUORATE_TRY(allocated_below(kept.path));
+            kept.bytes.value = size;
             if (const auto identity = identity_in(kept.path); identity && *identity)
                 kept.epoch = (*identity)->epoch;
             all.push_back(std::move(kept));
@@ -169,15 +163,13 @@ Result<std::vector<Kept>> kept_at(const std::vector<Place>& places) {
 
 Result<void> finish_deletions_at(const std::vector<Place>& places) {
     for (const Place& place : places)
-        if (auto finished = finish_deletions(place.folder, place.prefix); !finished)
-            return finished;
+        QUORATE_TRY(finish_deletions(place.folder, place.prefix));
     return {};
 }
 
 Result<std::vector<Kept>> prune(const std::vector<Place>& places, const Retention& retention,
                                 Instant now, const May& may) {
-    if (auto finished = finish_deletions_at(places); !finished)
-        return tl::unexpected(finished.error());
+    QUORATE_TRY(finish_deletions_at(places));
     auto all = kept_at(places);
     if (!all) return all;
     std::vector<Kept> pruned;
@@ -188,7 +180,7 @@ Result<std::vector<Kept>> prune(const std::vector<Place>& places, const Retentio
         const bool stays = now - one.at <= retention.age && bytes <= retention.bytes.value;
         if (i < retention.keep || stays) continue;
         if (!may()) break;
-        if (auto removed = delete_kept(one.path); !removed) return tl::unexpected(removed.error());
+        QUORATE_TRY(delete_kept(one.path));
         pruned.push_back(one);
     }
     return pruned;
@@ -208,23 +200,20 @@ Result<std::vector<Kept>> free_space(const Volume& volume, Bytes wanted, const M
     if (!all) return all;
     std::vector<Kept> deleted;
     for (auto oldest = all->rbegin(); oldest != all->rend(); ++oldest) {
-        const auto room = has_room(oldest->path.parent_path(), wanted);
-        if (!room) return tl::unexpected(room.error());
-        if (*room) continue;
+        const auto room = QUORATE_TRY(has_room(oldest->path.parent_path(), wanted));
+        if (room) continue;
         if (!may()) break;
-        if (auto removed = delete_kept(oldest->path); !removed)
-            return tl::unexpected(removed.error());
+        QUORATE_TRY(delete_kept(oldest->path));
         deleted.push_back(*oldest);
     }
     return deleted;
 }
 
 Result<void> delete_all(const Volume& volume, const std::vector<fs::path>& folders) {
-    auto all = kept_at(all_places(volume));
-    if (!all) return tl::unexpected(all.error());
+    auto all = QUORATE_TRY(kept_at(all_places(volume)));
     std::vector<fs::path> doomed;
     for (const fs::path& folder : folders) {
-        if (std::any_of(all->begin(), all->end(),
+        if (std::any_of(all.begin(), all.end(),
                         [&](const Kept& kept) { return kept.path == folder; }))
             doomed.push_back(folder);
         else if (present(folder))
@@ -232,7 +221,7 @@ Result<void> delete_all(const Volume& volume, const std::vector<fs::path>& folde
                            folder.string());
     }
     for (const fs::path& folder : doomed)
-        if (auto removed = delete_kept(folder); !removed) return removed;
+        QUORATE_TRY(delete_kept(folder));
     return finish_deletions_at(all_places(volume));
 }
 
@@ -242,23 +231,20 @@ bool rises(const Upgrade& upgrade) {
 }
 
 Result<void> remove_unfinished_copies(const fs::path& directory) {
-    auto names = names_in(directory);
-    if (!names) return tl::unexpected(names.error());
-    for (const std::string& name : *names)
-        if (name.ends_with(copying_suffix))
-            if (auto removed = remove_tree(directory / name); !removed) return removed;
+    auto names = QUORATE_TRY(names_in(directory));
+    for (const std::string& name : names)
+        if (name.ends_with(copying_suffix)) QUORATE_TRY(remove_tree(directory / name));
     return {};
 }
 
 // Refuses a copy that would take the space etcd needs to continue and to defragment.
 Result<void> refuse_without_room(const fs::path& data, const fs::path& directory) {
-    const auto used = allocated_below(data);
-    if (!used) return tl::unexpected(used.error());
+    const auto used = QUORATE_TRY(allocated_below(data));
     std::error_code error;
     const fs::space_info space = fs::space(directory, error);
     if (error) return failed("check the free space on", error.value(), directory);
-    if (space.available >= *used * 2) return {};
-    return refused("copying " + std::to_string(*used >> 20) +
+    if (space.available >= used * 2) return {};
+    return refused("copying " + std::to_string(used >> 20) +
                        " MiB requires twice that much free space, but only " +
                        std::to_string(space.available >> 20) + " MiB are free",
                    directory.string());
@@ -266,7 +252,7 @@ Result<void> refuse_without_room(const fs::path& data, const fs::path& directory
 
 Result<void> copy_durably(const fs::path& from, const fs::path& to) {
     const fs::path unfinished = to.string() + std::string(copying_suffix);
-    if (auto made = make_directory(unfinished); !made) return made;
+    QUORATE_TRY(make_directory(unfinished));
     std::error_code error;
     fs::copy(from, unfinished / from.filename(), fs::copy_options::recursive, error);
     if (error) {
@@ -275,7 +261,7 @@ Result<void> copy_durably(const fs::path& from, const fs::path& to) {
         static_cast<void>(remove_tree(unfinished).has_value());
         return failed("copy", error.value(), from);
     }
-    if (auto synced = sync_tree(unfinished); !synced) return synced;
+    QUORATE_TRY(sync_tree(unfinished));
     return move_durably(unfinished, to);
 }
 
@@ -294,22 +280,18 @@ Result<std::string> copy_for_upgrade(const Volume& volume, const Upgrade& upgrad
         std::to_string(upgrade.to.major) + "." + std::to_string(upgrade.to.minor) + "\n";
     if (const auto text = read_file(begun, 64); text && *text == to) return std::string();
     if (!present(data)) return std::string();
-    if (auto stopped = refuse_in_use(data_directory_of(volume)); !stopped)
-        return tl::unexpected(stopped.error());
-    if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
-    if (auto removed = remove_unfinished_copies(directory); !removed)
-        return tl::unexpected(removed.error());
-    if (auto room = refuse_without_room(data, directory); !room)
-        return tl::unexpected(room.error());
+    QUORATE_TRY(refuse_in_use(data_directory_of(volume)));
+    QUORATE_TRY(make_directory(directory));
+    QUORATE_TRY(remove_unfinished_copies(directory));
+    QUORATE_TRY(refuse_without_room(data, directory));
     const Version from = upgrade.from;
     const std::string reason = "from-" + std::to_string(from.major) + "-" +
                                std::to_string(from.minor) + "-" + std::to_string(from.patch);
     auto name = free_name(directory, {}, reason, upgrade.at);
     if (!name) return name;
-    if (auto copied = copy_durably(data, directory / *name); !copied)
-        return tl::unexpected(copied.error());
+    QUORATE_TRY(copy_durably(data, directory / *name));
     leave_identity(volume, directory / *name);
-    if (auto noted = replace_file(begun, to); !noted) return tl::unexpected(noted.error());
+    QUORATE_TRY(replace_file(begun, to));
     // Copies that could not be deleted are tried again at the next upgrade.
     const Retention newest{Span{}, Bytes{}, copies_kept};
     const std::vector<Place> copies{Place{directory}};
@@ -319,7 +301,7 @@ Result<std::string> copy_for_upgrade(const Volume& volume, const Upgrade& upgrad
 
 Result<void> refuse_unfit(const fs::path& prepared) {
     DiskReport report;
-    if (auto examined = examine_etcd(prepared, report); !examined) return examined;
+    QUORATE_TRY(examine_etcd(prepared, report));
     if (report.in_use) return refused("the prepared directory is in use", prepared.string());
     if (report.shape == DiskShape::whole) return {};
     const std::string why = report.fault.empty() ? "WAL or db is missing" : report.fault;
@@ -330,12 +312,12 @@ Result<void> adopt_prepared(const Volume& volume, const fs::path& prepared) {
     const fs::path data_directory = data_directory_of(volume);
     const fs::path data = data_of(volume);
     if (present(data)) return refused("already contains data; set it aside first", data.string());
-    if (auto made = make_directory(data_directory); !made) return made;
+    QUORATE_TRY(make_directory(data_directory));
     if (!on_one_mount(data_directory, prepared))
         return refused("is not on the same file system as " + data_directory.string(),
                        prepared.string());
-    if (auto fit = refuse_unfit(prepared); !fit) return fit;
-    if (auto synced = sync_tree(prepared); !synced) return synced;
+    QUORATE_TRY(refuse_unfit(prepared));
+    QUORATE_TRY(sync_tree(prepared));
     // One rename: after a crash, either all of the data is in place or none.
     return move_durably(prepared / data.filename(), data);
 }

@@ -91,27 +91,24 @@ class Segment {
     enum class Next { frame, end, torn };
 
     static Result<Segment> open(const fs::path& path) {
-        auto file = File::open(path);
-        if (!file) return tl::unexpected(file.error());
-        return Segment(std::move(*file));
+        auto file = QUORATE_TRY(File::open(path));
+        return Segment(std::move(file));
     }
 
     // `torn`: the file ends within a frame.
     Result<Next> next() {
         offset_ = after_;
-        auto head = take(frame_size);
-        if (!head) return tl::unexpected(head.error());
-        if (head->empty()) return Next::end;
-        if (head->size() < frame_size) return Next::torn;
-        const std::uint64_t length = load_le64(*head);
+        auto head = QUORATE_TRY(take(frame_size));
+        if (head.empty()) return Next::end;
+        if (head.size() < frame_size) return Next::torn;
+        const std::uint64_t length = load_le64(head);
         if (length == 0) return Next::end;  // preallocated space
         const std::uint64_t size = length & 0x00FF'FFFF'FFFF'FFFF;
         const std::uint64_t padding = length >> 63 != 0 ? length >> 56 & 7 : 0;
         if (size > record_size_max) return refused("a WAL record has an invalid length", place());
-        auto body = take(size + padding);
-        if (!body) return tl::unexpected(body.error());
-        if (body->size() < size + padding) return Next::torn;
-        body_ = *body;
+        auto body = QUORATE_TRY(take(size + padding));
+        if (body.size() < size + padding) return Next::torn;
+        body_ = body;
         record_ = body_.substr(0, size);
         return Next::frame;
     }
@@ -133,7 +130,7 @@ class Segment {
     // The next `size` bytes, fewer at the end of the file.
     Result<std::string_view> take(std::size_t size) {
         if (buffered() < size) {
-            if (auto filled = fill(size); !filled) return tl::unexpected(filled.error());
+            QUORATE_TRY(fill(size));
         }
         const std::string_view taken(buffer_.data() + (after_ - start_),
                                      std::min<std::size_t>(size, buffered()));
@@ -144,9 +141,8 @@ class Segment {
     Result<void> fill(std::size_t size) {
         start_ = after_;
         buffer_.resize(std::max(size, chunk));
-        auto got = file_.read_at(start_, buffer_);
-        if (!got) return tl::unexpected(got.error());
-        buffer_.resize(*got);
+        auto got = QUORATE_TRY(file_.read_at(start_, buffer_));
+        buffer_.resize(got);
         return {};
     }
 
@@ -352,19 +348,17 @@ Result<bool> add_frame(const Segment& segment, Place place, Folder& folder) {
 
 Result<void> add_segment(Segment& segment, Place place, Folder& folder) {
     while (true) {
-        auto next = segment.next();
-        if (!next) return tl::unexpected(next.error());
-        if (*next == Segment::Next::end) return {};
-        if (*next == Segment::Next::torn) {
+        auto next = QUORATE_TRY(segment.next());
+        if (next == Segment::Next::end) return {};
+        if (next == Segment::Next::torn) {
             if (place == Place::before_the_last) {
                 return refused("the WAL is damaged: a record is truncated", segment.place());
             }
             folder.tear(segment.place());
             return {};
         }
-        auto ended = add_frame(segment, place, folder);
-        if (!ended) return tl::unexpected(ended.error());
-        if (*ended) return {};
+        auto ended = QUORATE_TRY(add_frame(segment, place, folder));
+        if (ended) return {};
     }
 }
 
@@ -391,26 +385,24 @@ Result<std::vector<std::string>> wal_segments(const fs::path& directory) {
 }
 
 Result<WalFacts> read_wal(const fs::path& directory, const SeeEntry& see) {
-    auto names = wal_segments(directory);
-    if (!names) return tl::unexpected(names.error());
-    if (names->empty()) return refused("there is no WAL", directory.string());
-    if (auto whole = check_sequence(*names, directory); !whole) {
+    auto names = QUORATE_TRY(wal_segments(directory));
+    if (names.empty()) return refused("there is no WAL", directory.string());
+    if (auto whole = check_sequence(names, directory); !whole) {
         return tl::unexpected(whole.error());
     }
     Folder folder;
     folder.show(see);
-    for (const std::string& name : *names) {
-        auto segment = Segment::open(directory / name);
-        if (!segment) return tl::unexpected(segment.error());
-        const Place place = name == names->back() ? Place::last_segment : Place::before_the_last;
-        if (auto added = add_segment(*segment, place, folder); !added) {
+    for (const std::string& name : names) {
+        auto segment = QUORATE_TRY(Segment::open(directory / name));
+        const Place place = name == names.back() ? Place::last_segment : Place::before_the_last;
+        if (auto added = add_segment(segment, place, folder); !added) {
             return tl::unexpected(added.error());
         }
-        folder.end(name, segment->offset());
+        folder.end(name, segment.offset());
     }
     if (!folder.has_metadata()) {
         return refused("the WAL is damaged: it contains no member ID",
-                       (directory / names->front()).string());
+                       (directory / names.front()).string());
     }
     return std::move(folder).facts();
 }

@@ -61,23 +61,22 @@ std::string proto_field(char number, std::string_view bytes) {
 
 Result<LogIndex> commit_requests(const fs::path& directory,
                                  const std::vector<std::string>& requests) {
-    const auto facts = read_wal(directory);
-    if (!facts) return tl::unexpected(facts.error());
-    LogIndex last = facts->last.index;
-    if (requests.empty() && last <= facts->commit) return last;
-    const fs::path segment = directory / facts->end.segment;
+    const auto facts = QUORATE_TRY(read_wal(directory));
+    LogIndex last = facts.last.index;
+    if (requests.empty() && last <= facts.commit) return last;
+    const fs::path segment = directory / facts.end.segment;
     std::error_code error;
-    fs::resize_file(segment, facts->end.offset, error);
+    fs::resize_file(segment, facts.end.offset, error);
     if (error) return failed("truncate", error.value(), segment);
     std::ofstream file(segment, std::ios::binary | std::ios::app);
-    std::uint32_t crc = facts->end.crc;
+    std::uint32_t crc = facts.end.crc;
     for (const std::string& request : requests)
         file << next_record(entry_record,
-                            proto_field(2, facts->last.term.value) + proto_field(3, ++last.value) +
+                            proto_field(2, facts.last.term.value) + proto_field(3, ++last.value) +
                                 proto_field(4, request),
                             crc);
     file << next_record(hard_state_record,
-                        proto_field(1, facts->term.value) + proto_field(2, facts->vote.value) +
+                        proto_field(1, facts.term.value) + proto_field(2, facts.vote.value) +
                             proto_field(3, last.value),
                         crc);
     if (!file.flush()) return failed("write", errno, segment);

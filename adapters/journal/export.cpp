@@ -117,9 +117,8 @@ Result<void> add_records(const Source& source, const Header& header, wire::Chain
 
 // Header, snapshot, records, in this order.
 Result<void> export_as(const Source& source, EventSeq from, const Add& add) {
-    const auto base = base_of(source, from);
-    if (!base) return tl::unexpected<Failure>(base.error());
-    const std::optional<Snapshot>& snapshot = *base;
+    const auto base = QUORATE_TRY(base_of(source, from));
+    const std::optional<Snapshot>& snapshot = base;
     Header header;
     header.snapshot = snapshot ? 1 : 0;
     header.first = snapshot ? snapshot->at.value + 1 : 1;
@@ -166,11 +165,11 @@ class Exported final : public Source {
         bytes_ = std::move(bytes);
         wire::ChainReader reader{EventSeq{0}, wire::kChainStart};
         if (header_.snapshot != 0) {
-            if (auto loaded = load_snapshot(); !loaded) return loaded;
+            QUORATE_TRY(load_snapshot());
             reader = wire::ChainReader{snapshot_->at, snapshot_->chain};
         }
         for (std::uint64_t seq = header_.first; seq <= header_.last; ++seq)
-            if (auto loaded = load_record(reader, EventSeq{seq}); !loaded) return loaded;
+            QUORATE_TRY(load_record(reader, EventSeq{seq}));
         if (at_ != bytes_.size())
             return refused("unexpected data after record " + number(last()), where_);
         return {};
@@ -223,14 +222,13 @@ class Exported final : public Source {
 
 Result<void> export_to_file(const Source& source, const fs::path& file, EventSeq from) {
     // Each process writes a file of its own first, so two exports to one file do not mix.
-    const auto writer =
-        FileWriter::create(file, file.string() + ".part-" + std::to_string(::getpid()));
-    if (!writer) return tl::unexpected<Failure>(writer.error());
-    Buffered buffered(**writer);
+    const auto writer = QUORATE_TRY(
+        FileWriter::create(file, file.string() + ".part-" + std::to_string(::getpid())));
+    Buffered buffered(*writer);
     Result<void> written =
         export_as(source, from, [&](std::string_view bytes) { return buffered.add(bytes); });
     if (written) written = buffered.flush();
-    return written ? (*writer)->finish() : written;
+    return written ? writer->finish() : written;
 }
 
 Result<void> export_to_stream(const Source& source, std::ostream& stream, EventSeq from) {

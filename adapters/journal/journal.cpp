@@ -63,7 +63,7 @@ Result<void> Journal::usable() const {
 }
 
 Result<void> Journal::append(std::span<const Record> records) {
-    if (auto ok = usable(); !ok) return ok;
+    QUORATE_TRY(usable());
     Extent next = extent_;
     rocksdb::WriteBatch batch;
     Status status;
@@ -105,15 +105,14 @@ Result<wire::ChainValue> Journal::chain_at(EventSeq at) const {
 }
 
 Result<void> Journal::put_snapshot(EventSeq at, const std::string& bytes) {
-    if (auto ok = usable(); !ok) return ok;
+    QUORATE_TRY(usable());
     if (at > extent_.last || at.value + 1 < extent_.first.value)
         return refused("record " + number(at) + " is not in the journal", store_->path);
     if (bytes.size() > wire::kFramePayloadMax)
         return refused("snapshot " + number(at) + " is too long", store_->path);
-    const auto chain = chain_at(at);
-    if (!chain) return tl::unexpected<Failure>(chain.error());
+    const auto chain = QUORATE_TRY(chain_at(at));
 
-    const std::string value = wire::frame(at, *chain, bytes);
+    const std::string value = wire::frame(at, chain, bytes);
     rocksdb::WriteBatch batch;
     Status status = batch.Put(store_->family(kSnapshots), key_of(at), value);
     if (status.ok()) status = write_synced(*store_, batch);
@@ -147,7 +146,7 @@ Journal::Keep Journal::oldest_to_keep() const {
 }
 
 Result<void> Journal::prune() {
-    if (auto ok = usable(); !ok) return ok;
+    QUORATE_TRY(usable());
     if (extent_.content.value <= options_.max_bytes.value / 2) return {};
     const Keep keep = oldest_to_keep();
     if (keep.at < extent_.first) return {};

@@ -273,9 +273,8 @@ Result<Found> recover(const fs::path& path, const Status& why) {
     }
     if (verdict.condition == Condition::damaged || verdict.condition == Condition::newer_format)
         return Found{nullptr, std::move(verdict)};
-    const auto files = entries_of(path);
-    if (!files) return tl::unexpected<Failure>(files.error());
-    if (const auto beyond = record_beyond(*files, verdict.extent.last))
+    const auto files = QUORATE_TRY(entries_of(path));
+    if (const auto beyond = record_beyond(files, verdict.extent.last))
         return Found{nullptr, damaged("record " + number(*beyond) +
                                       " exists, but there is a gap after record " +
                                       number(verdict.extent.last) + ": " + why.ToString())};
@@ -290,9 +289,8 @@ Result<Found> recover(const fs::path& path, const Status& why) {
 }
 
 Result<Found> find(const fs::path& path) {
-    const auto files = entries_of(path);
-    if (!files) return tl::unexpected<Failure>(files.error());
-    if (lost_its_root(*files)) return Found{nullptr, damaged("its CURRENT file is missing")};
+    const auto files = QUORATE_TRY(entries_of(path));
+    if (lost_its_root(files)) return Found{nullptr, damaged("its CURRENT file is missing")};
 
     Attempt attempt = open_store(path, Access::read_write, WALRecoveryMode::kAbsoluteConsistency);
     if (!attempt.store && is_in_use(attempt.status)) return cannot_open(attempt.status, path);
@@ -424,9 +422,8 @@ Result<Opened> open(Options options, Instant now) {
         return unavailable("cannot create the directory: " + error.message(),
                            options.path.string());
 
-    auto found = find(options.path);
-    if (!found) return tl::unexpected<Failure>(found.error());
-    Verdict& verdict = found->verdict;
+    auto found = QUORATE_TRY(find(options.path));
+    Verdict& verdict = found.verdict;
     judge_owner(verdict, options.owner);
 
     Opened opened;
@@ -434,12 +431,11 @@ Result<Opened> open(Options options, Instant now) {
     opened.what = verdict.what;
     Result<std::unique_ptr<Journal>> journal;
     if (is_usable(verdict.condition)) {
-        journal = take_over(std::move(found->store), std::move(options), verdict);
+        journal = take_over(std::move(found.store), std::move(options), verdict);
     } else {
-        found->store.reset();
-        const auto target = set_aside(options.path, name_of(verdict.condition), now);
-        if (!target) return tl::unexpected<Failure>(target.error());
-        opened.set_aside = *target;
+        found.store.reset();
+        const auto target = QUORATE_TRY(set_aside(options.path, name_of(verdict.condition), now));
+        opened.set_aside = target;
         journal = start_anew(std::move(options));
     }
     if (!journal) return tl::unexpected<Failure>(journal.error());
@@ -465,14 +461,12 @@ Result<std::unique_ptr<Journal>> open_after(EventSeq at, wire::ChainValue chain,
     std::error_code error;
     options.path = fs::absolute(options.path, error);
     if (!error && fs::exists(options.path, error))
-        if (auto kept = set_aside(options.path, name_of(Condition::foreign), now); !kept)
-            return tl::unexpected<Failure>(kept.error());
+        QUORATE_TRY(set_aside(options.path, name_of(Condition::foreign), now));
     if (error)
         return unavailable("cannot access the journal: " + error.message(), options.path.string());
     auto journal = start_anew(std::move(options), {EventSeq{at.value + 1}, at, chain, Bytes{}});
     if (!journal) return journal;
-    if (auto put = (*journal)->put_snapshot(at, state); !put)
-        return tl::unexpected<Failure>(put.error());
+    QUORATE_TRY((*journal)->put_snapshot(at, state));
     return journal;
 }
 }  // namespace quorate::journal

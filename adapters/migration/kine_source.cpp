@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/kine.hpp"
+#include "adapters/revisions/import/kine.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::migration {

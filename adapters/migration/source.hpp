@@ -9,7 +9,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/etcd/client.hpp"
-#include "adapters/revisions/tail.hpp"
+#include "adapters/revisions/change.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/rules/losses.hpp"

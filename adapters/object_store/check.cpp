@@ -23,9 +23,7 @@ Result<std::unique_ptr<Upload>> send(ObjectStore& store, const Sample& sample) {
     while (block.size() < std::size_t{1} << 16)
         block += sample.name;
     for (std::uint64_t sent = 0; sent < sample.size; sent += block.size())
-        if (auto written = (*upload)->write(std::string_view(block).substr(0, sample.size - sent));
-            !written)
-            return tl::unexpected(written.error());
+        QUORATE_TRY((*upload)->write(std::string_view(block).substr(0, sample.size - sent)));
     return upload;
 }
 
@@ -35,9 +33,8 @@ Result<void> write(ObjectStore& store, const Sample& sample) {
 }
 
 Result<void> find_in_list(ObjectStore& store, const Sample& sample) {
-    const auto all = store.objects();
-    if (!all) return tl::unexpected(all.error());
-    const bool found = std::any_of(all->begin(), all->end(), [&](const Object& one) {
+    const auto all = QUORATE_TRY(store.objects());
+    const bool found = std::any_of(all.begin(), all.end(), [&](const Object& one) {
         return one.name == sample.name && one.size == sample.size;
     });
     if (found) return {};

@@ -30,10 +30,9 @@ class Directory final : public ObjectStore {
     explicit Directory(fs::path path) : path_(std::move(path)) {}
 
     Result<std::vector<Object>> objects() override {
-        const auto names = names_in(path_);
-        if (!names) return tl::unexpected(names.error());
+        const auto names = QUORATE_TRY(names_in(path_));
         std::vector<Object> all;
-        for (const std::string& name : *names) {
+        for (const std::string& name : names) {
             std::error_code error;
             const std::uint64_t size = fs::file_size(path_ / name, error);
             if (!error) all.push_back({name, size});  // neither a folder nor deleted meanwhile
@@ -50,7 +49,7 @@ class Directory final : public ObjectStore {
         while (file) {
             file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
             const auto size = static_cast<std::size_t>(file.gcount());
-            if (auto taken = to({piece.data(), size}); !taken) return taken;
+            QUORATE_TRY(to({piece.data(), size}));
         }
         return file.eof() ? Result<void>() : refused("cannot be read completely", path_ / name);
     }
@@ -58,9 +57,8 @@ class Directory final : public ObjectStore {
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         const fs::path path = path_ / name;
         if (present(path)) return refused("already exists", path);
-        auto file = FileWriter::create(path, path.string() + std::string(unfinished));
-        if (!file) return tl::unexpected(file.error());
-        return std::make_unique<FileUpload>(std::move(*file));
+        auto file = QUORATE_TRY(FileWriter::create(path, path.string() + std::string(unfinished)));
+        return std::make_unique<FileUpload>(std::move(file));
     }
 
     Result<void> remove(const std::string& name) override {

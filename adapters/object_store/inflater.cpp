@@ -36,8 +36,7 @@ struct Inflater::Parts {
                 return refused("the compressed data is damaged", place);
             const std::size_t size = out.size() - stream.avail_out;
             if (size == 0) continue;
-            if (auto taken = to({reinterpret_cast<const char*>(out.data()), size}); !taken)
-                return taken;
+            QUORATE_TRY(to({reinterpret_cast<const char*>(out.data()), size}));
         } while (result == Z_OK && (stream.avail_in > 0 || stream.avail_out == 0));
         ended = result == Z_STREAM_END;
         return {};
@@ -68,7 +67,7 @@ Result<void> Inflater::write(std::string_view bytes) {
         // zlib does not change its input; its field is not const.
         parts_->stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(next.data()));
         parts_->stream.avail_in = static_cast<uInt>(next.size());
-        if (auto inflated = parts_->inflate(); !inflated) return inflated;
+        QUORATE_TRY(parts_->inflate());
         bytes.remove_prefix(next.size() - parts_->stream.avail_in);
     }
     return {};

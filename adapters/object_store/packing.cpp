@@ -63,14 +63,13 @@ Result<void> Packer::write(std::string_view bytes) {
         parts_->frame += bytes.substr(0, room);
         bytes.remove_prefix(std::min(room, bytes.size()));
         if (parts_->frame.size() < frame_size) continue;
-        if (auto flushed = parts_->flush(); !flushed) return flushed;
+        QUORATE_TRY(parts_->flush());
     }
     return {};
 }
 
 Result<void> Packer::finish() {
-    if (!parts_->frame.empty())
-        if (auto flushed = parts_->flush(); !flushed) return flushed;
+    if (!parts_->frame.empty()) QUORATE_TRY(parts_->flush());
     std::string table;
     put(table, skippable_frame);
     put(table, static_cast<std::uint32_t>(parts_->sizes.size() + table_footer));
@@ -108,7 +107,7 @@ Result<void> Unpacker::write(std::string_view bytes) {
                 "zstd");
         full = out.pos == out.size;
         if (out.pos == 0) continue;
-        if (auto taken = parts_->to({parts_->out.data(), out.pos}); !taken) return taken;
+        QUORATE_TRY(parts_->to({parts_->out.data(), out.pos}));
     }
     return {};
 }

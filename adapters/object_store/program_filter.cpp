@@ -88,8 +88,7 @@ struct ProgramFilter::Parts {
                 return failed("wait for the process", errno, program);
             }
             if (ready[1].revents != 0) read_complaint();
-            if (ready[0].revents != 0)
-                if (auto passed = pass_on(); !passed) return passed;
+            if (ready[0].revents != 0) QUORATE_TRY(pass_on());
             if (ready[2].revents != 0 && !give(bytes)) return ended_early();
         }
         return {};
@@ -124,7 +123,7 @@ struct ProgramFilter::Parts {
     // It ended, or closed its input, before it had everything.
     Result<void> ended_early() {
         std::string_view nothing;
-        if (auto read = turn(nothing, true); !read) return read;
+        QUORATE_TRY(turn(nothing, true));
         auto ended = await();
         return ended ? refused("exited before reading all of its input", program) : ended;
     }
@@ -171,8 +170,7 @@ Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start(
     const std::vector<std::string>& command, Sink to, const std::vector<std::string>& environment) {
     auto parts = std::make_unique<Parts>();
     parts->to = std::move(to);
-    if (auto spawned = parts->spawn(command, environment); !spawned)
-        return tl::unexpected(spawned.error());
+    QUORATE_TRY(parts->spawn(command, environment));
     return std::unique_ptr<ProgramFilter>(new ProgramFilter(std::move(parts)));
 }
 
@@ -191,7 +189,7 @@ std::string ProgramFilter::last_words() const {
 Result<void> ProgramFilter::finish() {
     parts_->input.own.reset();
     std::string_view nothing;
-    if (auto read = parts_->turn(nothing, true); !read) return read;
+    QUORATE_TRY(parts_->turn(nothing, true));
     return parts_->await();
 }
 

@@ -25,24 +25,22 @@ class RcloneRun {
   public:
     // `arguments` begin with the command; `paths` are REMOTE:path. `to` gets the output.
     static Result<RcloneRun> start(Words arguments, const Words& paths, Sink to) {
-        const auto variables = Variables::read();
-        if (!variables) return tl::unexpected(variables.error());
+        const auto variables = QUORATE_TRY(Variables::read());
         Words environment;
-        for (const auto& [name, value] : variables->files())
+        for (const auto& [name, value] : variables.files())
             if (is_for_rclone(name))
                 environment.push_back(
                     name + "=" +
-                    (name == "AWS_CA_BUNDLE" ? variables->certificates(name).string() : value));
-        if (const auto config = variables->file("rclone.conf"); !config.empty())
+                    (name == "AWS_CA_BUNDLE" ? variables.certificates(name).string() : value));
+        if (const auto config = variables.file("rclone.conf"); !config.empty())
             environment.push_back("RCLONE_CONFIG=" + config.string());
         arguments.insert(arguments.begin(), "rclone");
         // The caller repeats what fails; rclone still repeats each of its own requests.
         arguments.insert(arguments.end(), {"--retries=1", "--ask-password=false",
                                            "--progress=false", "--log-format=", "--"});
         arguments.insert(arguments.end(), paths.begin(), paths.end());
-        auto program = ProgramFilter::start(arguments, std::move(to), environment);
-        if (!program) return tl::unexpected(program.error());
-        return RcloneRun(std::move(*program), std::string(through_rclone) + paths.back());
+        auto program = QUORATE_TRY(ProgramFilter::start(arguments, std::move(to), environment));
+        return RcloneRun(std::move(program), std::string(through_rclone) + paths.back());
     }
 
     Result<void> write(std::string_view bytes) { return explained(program_->write(bytes)); }
@@ -78,11 +76,10 @@ Result<void> ignore_output(std::string_view) { return {}; }
 
 // Runs it to its end. False: the path does not exist.
 Result<bool> run_rclone(Words arguments, const Words& paths, Sink to = ignore_output) {
-    auto run = RcloneRun::start(std::move(arguments), paths, std::move(to));
-    if (!run) return tl::unexpected(run.error());
-    if (auto done = run->finish(); !done && !run->found_nothing())
+    auto run = QUORATE_TRY(RcloneRun::start(std::move(arguments), paths, std::move(to)));
+    if (auto done = run.finish(); !done && !run.found_nothing())
         return tl::unexpected(done.error());
-    return !run->found_nothing();
+    return !run.found_nothing();
 }
 
 // nullopt: there is no such object. In a bucket, rclone takes any unknown name for a directory.
@@ -115,10 +112,9 @@ class RcloneUpload final : public Upload {
     Result<void> write(std::string_view bytes) override { return run_->write(bytes); }
 
     Result<void> finish() override {
-        if (auto written = run_->finish(); !written) return written;
-        const auto moved = run_rclone({"moveto"}, {path_ + ".part", path_});
-        if (!moved) return tl::unexpected(moved.error());
-        finished_ = *moved;
+        QUORATE_TRY(run_->finish());
+        const auto moved = QUORATE_TRY(run_rclone({"moveto"}, {path_ + ".part", path_}));
+        finished_ = moved;
         if (finished_) return {};
         return unavailable("vanished before it was complete; try again",
                            std::string(through_rclone) + path_);
@@ -164,32 +160,29 @@ class Rclone final : public ObjectStore {
     }
 
     Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
-        const auto size = size_at(folder_ + name);
-        if (!size) return tl::unexpected(size.error());
-        if (!*size) return refused("the object does not exist", url_of(name));
+        const auto size = QUORATE_TRY(size_at(folder_ + name));
+        if (!size) return refused("the object does not exist", url_of(name));
         const auto found = run_rclone({"cat", "--offset=" + std::to_string(offset)},
                                       {folder_ + name}, [&](std::string_view bytes) {
                                           offset += bytes.size();
                                           return to(bytes);
                                       });
         if (!found) return tl::unexpected(found.error());
-        if (offset == **size) return {};
+        if (offset == *size) return {};
         return unavailable("rclone did not deliver the whole object; try again", url_of(name));
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
-        const auto size = size_at(folder_ + name);
-        if (!size) return tl::unexpected(size.error());
-        if (*size) return refused("already exists", url_of(name));
-        auto run = RcloneRun::start({"rcat"}, {folder_ + name + ".part"}, ignore_output);
-        if (!run) return tl::unexpected(run.error());
-        return std::make_unique<RcloneUpload>(std::move(*run), folder_ + name);
+        const auto size = QUORATE_TRY(size_at(folder_ + name));
+        if (size) return refused("already exists", url_of(name));
+        auto run =
+            QUORATE_TRY(RcloneRun::start({"rcat"}, {folder_ + name + ".part"}, ignore_output));
+        return std::make_unique<RcloneUpload>(std::move(run), folder_ + name);
     }
 
     Result<void> remove(const std::string& name) override {
-        const auto found = run_rclone({"deletefile"}, {folder_ + name});
-        if (!found) return tl::unexpected(found.error());
-        return *found ? Result<void>() : refused("the object does not exist", url_of(name));
+        const auto found = QUORATE_TRY(run_rclone({"deletefile"}, {folder_ + name}));
+        return found ? Result<void>() : refused("the object does not exist", url_of(name));
     }
 
   private:

@@ -37,7 +37,7 @@ class Blob {
     std::uint64_t size() const { return size_; }
 
     Result<void> send(const std::string& part) {
-        if (auto begun = begin(); !begun) return begun;
+        QUORATE_TRY(begin());
         const std::string range =
             std::to_string(size_) + "-" + std::to_string(size_ + part.size() - 1);
         size_ += part.size();
@@ -46,7 +46,7 @@ class Blob {
 
     // `last`: may be the only part.
     Result<void> finish(const std::string& last, const std::string& digest) {
-        if (auto begun = begin(); !begun) return begun;
+        QUORATE_TRY(begin());
         size_ += last.size();
         const char* joint = location_.find('?') == std::string::npos ? "?" : "&";
         return step({"PUT", location_ + joint + "digest=" + digest, last});
@@ -58,13 +58,11 @@ class Blob {
         return step({"POST", repository_.address_of("blobs/uploads/")});
     }
     Result<void> step(const RegistryCall& call) {
-        const auto answer = repository_.send(call);
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.failure_of("", *answer);
+        const auto answer = QUORATE_TRY(repository_.send(call));
+        if (answer.status / 100 != 2) return repository_.failure_of("", answer);
         if (call.method == "PUT") return {};
-        auto next = repository_.next_address(call.url, answer->header("location"));
-        if (!next) return tl::unexpected(next.error());
-        location_ = std::move(*next);
+        auto next = QUORATE_TRY(repository_.next_address(call.url, answer.header("location")));
+        location_ = std::move(next);
         return {};
     }
 
@@ -85,7 +83,7 @@ class ArtifactUpload final : public Upload {
             part_ += bytes.substr(0, taken);
             bytes.remove_prefix(taken);
             if (part_.size() < upload_part_size) continue;
-            if (auto sent = blob_.send(part_); !sent) return sent;
+            QUORATE_TRY(blob_.send(part_));
             part_.clear();
         }
         return {};
@@ -93,10 +91,10 @@ class ArtifactUpload final : public Upload {
 
     Result<void> finish() override {
         const std::string digest = "sha256:" + hex_of(hash_.finish());
-        if (auto sent = blob_.finish(part_, digest); !sent) return sent;
+        QUORATE_TRY(blob_.finish(part_, digest));
         const std::string config = digest_of(empty_config);
         Blob empty(repository_);
-        if (auto sent = empty.finish(empty_config, config); !sent) return sent;
+        QUORATE_TRY(empty.finish(empty_config, config));
         const Json manifest = {
             {"schemaVersion", 2},
             {"mediaType", manifest_type},
@@ -107,10 +105,9 @@ class ArtifactUpload final : public Upload {
                            {"digest", digest},
                            {"size", blob_.size()},
                            {"annotations", {{"org.opencontainers.image.title", name_}}}}})}};
-        const auto answer = repository_.send(
-            {"PUT", manifest_address(repository_, name_), manifest.dump(), manifest_type});
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.failure_of(name_, *answer);
+        const auto answer = QUORATE_TRY(repository_.send(
+            {"PUT", manifest_address(repository_, name_), manifest.dump(), manifest_type}));
+        if (answer.status / 100 != 2) return repository_.failure_of(name_, answer);
         return {};
     }
 
@@ -128,16 +125,15 @@ class Registry final : public ObjectStore {
         : repository_(std::move(access), std::move(name)) {}
 
     Result<std::vector<Object>> objects() override {
-        const auto names = tags();
-        if (!names) return tl::unexpected(names.error());
+        const auto names = QUORATE_TRY(tags());
         std::vector<Object> all;
-        for (const std::string& name : *names) {
-            const auto manifest = repository_.send({"GET", manifest_address(repository_, name)});
-            if (!manifest) return tl::unexpected(manifest.error());
-            if (manifest->status == 404) continue;  // deleted meanwhile
-            if (manifest->status != 200) return repository_.failure_of(name, *manifest);
+        for (const std::string& name : names) {
+            const auto manifest =
+                QUORATE_TRY(repository_.send({"GET", manifest_address(repository_, name)}));
+            if (manifest.status == 404) continue;  // deleted meanwhile
+            if (manifest.status != 200) return repository_.failure_of(name, manifest);
             // Of an image, which is no object of ours, this is the size of the first layer.
-            const std::int64_t size = number_field(parse_json(manifest->body), "/layers/0/size");
+            const std::int64_t size = number_field(parse_json(manifest.body), "/layers/0/size");
             all.push_back({name, static_cast<std::uint64_t>(std::max<std::int64_t>(size, 0))});
         }
         return sorted_by_name(std::move(all));
@@ -148,9 +144,8 @@ class Registry final : public ObjectStore {
     }
 
     Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
-        const auto manifest = manifest_of(name);
-        if (!manifest) return tl::unexpected(manifest.error());
-        const std::string digest = text_field(parse_json(manifest->body), "/layers/0/digest");
+        const auto manifest = QUORATE_TRY(manifest_of(name));
+        const std::string digest = text_field(parse_json(manifest.body), "/layers/0/digest");
         if (digest.empty())
             return refused("has no layer, so Quorate did not write it; delete this tag",
                            repository_.url_of(name));
@@ -165,21 +160,19 @@ class Registry final : public ObjectStore {
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         // This is no HEAD, because the answer to that could not name the cause of an error.
-        const auto answer = repository_.send({"GET", manifest_address(repository_, name)});
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("already exists", repository_.url_of(name));
-        if (answer->status != 404) return repository_.failure_of(name, *answer);
+        const auto answer =
+            QUORATE_TRY(repository_.send({"GET", manifest_address(repository_, name)}));
+        if (answer.status == 200) return refused("already exists", repository_.url_of(name));
+        if (answer.status != 404) return repository_.failure_of(name, answer);
         return std::make_unique<ArtifactUpload>(repository_, name);
     }
 
     // The registry frees the space when it collects its garbage.
     Result<void> remove(const std::string& name) override {
-        const auto manifest = manifest_of(name);
-        if (!manifest) return tl::unexpected(manifest.error());
-        const auto answer =
-            repository_.send({"DELETE", manifest_address(repository_, digest_of(manifest->body))});
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status / 100 != 2) return repository_.failure_of(name, *answer);
+        const auto manifest = QUORATE_TRY(manifest_of(name));
+        const auto answer = QUORATE_TRY(
+            repository_.send({"DELETE", manifest_address(repository_, digest_of(manifest.body))}));
+        if (answer.status / 100 != 2) return repository_.failure_of(name, answer);
         return {};
     }
 
@@ -192,23 +185,22 @@ class Registry final : public ObjectStore {
         std::string page = repository_.address_of("tags/list?n=1000");
         for (std::size_t pages = 0; pages < listing_pages_max && all.size() < objects_max;
              ++pages) {
-            const auto answer = repository_.send({"GET", page});
-            if (!answer) return tl::unexpected(answer.error());
-            if (answer->status == 404 && pages == 0) return all;  // nothing was ever written there
-            if (answer->status != 200) return repository_.failure_of("", *answer);
-            const Json json = parse_json(answer->body);
+            const auto answer = QUORATE_TRY(repository_.send({"GET", page}));
+            if (answer.status == 404 && pages == 0) return all;  // nothing was ever written there
+            if (answer.status != 200) return repository_.failure_of("", answer);
+            const Json json = parse_json(answer.body);
             const Json& listed = field(json, "/tags");  // null after the last one was deleted
             if (!json.is_object() || !(listed.is_array() || listed.is_null())) return no_list;
             for (const Json& tag : listed) {
                 if (!tag.is_string()) return no_list;
                 all.push_back(tag.get<std::string>());
             }
-            const std::string link = answer->header("link");  // <URL>; rel="next"
+            const std::string link = answer.header("link");  // <URL>; rel="next"
             if (!link.starts_with('<')) return all;
-            const auto next = repository_.next_address(page, link.substr(1, link.find('>') - 1));
-            if (!next) return tl::unexpected(next.error());
-            if (*next == page) break;
-            page = *next;
+            const auto next =
+                QUORATE_TRY(repository_.next_address(page, link.substr(1, link.find('>') - 1)));
+            if (next == page) break;
+            page = next;
         }
         return endless_listing(repository_.url_of(""));
     }
@@ -240,9 +232,8 @@ Result<std::unique_ptr<ObjectStore>> open_registry(const std::string& url) {
             "does not specify a valid repository; use oci://registry/repository, in lower case and "
             "without a tag",
             url);
-    auto access = find_registry_access(path.substr(0, slash));
-    if (!access) return tl::unexpected(access.error());
-    return std::make_unique<Registry>(std::move(*access), name);
+    auto access = QUORATE_TRY(find_registry_access(path.substr(0, slash)));
+    return std::make_unique<Registry>(std::move(access), name);
 }
 
 }  // namespace quorate::store

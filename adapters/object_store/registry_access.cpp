@@ -39,9 +39,8 @@ Result<Json> read_docker_config(const Variables& variables) {
     if (file.empty()) file = variables.file("config.json");
     if (file.empty())
         file = variables.get("DOCKER_CONFIG", variables.get("HOME") + "/.docker") + "/config.json";
-    const auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    Json config = parse_json(text->value_or("{}"));
+    const auto text = QUORATE_TRY(read_file(file));
+    Json config = parse_json(text.value_or("{}"));
     if (!config.is_object()) return refused("is not JSON; repair it, or log in again", file);
     return Result<Json>(tl::in_place, std::move(config));
 }
@@ -78,13 +77,11 @@ Result<std::string> ask_helper(const std::string& helper, const std::string& hos
 }  // namespace
 
 Result<RegistryAccess> find_registry_access(const std::string& host) {
-    const auto variables = Variables::read();
-    if (!variables) return tl::unexpected(variables.error());
-    if (auto config = read_docker_config(*variables); !config)
-        return tl::unexpected(config.error());
+    const auto variables = QUORATE_TRY(Variables::read());
+    QUORATE_TRY(read_docker_config(variables));
     const auto server = origin_of("https://" + server_of(host));
     if (!server) return refused("is not a registry; use oci://HOST[:PORT]/repository", host);
-    RegistryAccess access{host, *server, variables->certificates("SSL_CERT_FILE")};
+    RegistryAccess access{host, *server, variables.certificates("SSL_CERT_FILE")};
     // As docker does: TLS if the registry has it.
     if (is_loopback(server->host) &&
         !http::fetch({.url = server->text() + "/v2/", .ca = access.ca}, seconds(5)))
@@ -93,19 +90,17 @@ Result<RegistryAccess> find_registry_access(const std::string& host) {
 }
 
 Result<std::string> find_registry_login(const std::string& host) {
-    const auto variables = Variables::read();
-    if (!variables) return tl::unexpected(variables.error());
-    const auto config = read_docker_config(*variables);
-    if (!config) return tl::unexpected(config.error());
-    if (const Json helper = entry_for(field(*config, "/credHelpers"), host); helper.is_string())
+    const auto variables = QUORATE_TRY(Variables::read());
+    const auto config = QUORATE_TRY(read_docker_config(variables));
+    if (const Json helper = entry_for(field(config, "/credHelpers"), host); helper.is_string())
         return ask_helper(helper.get<std::string>(), host);
-    const Json entry = entry_for(field(*config, "/auths"), host);
+    const Json entry = entry_for(field(config, "/auths"), host);
     if (!text_field(entry, "/identitytoken").empty()) return identity_token_in("config.json");
     if (const auto login = from_base64(text_field(entry, "/auth")); login && !login->empty())
         return to_base64(*login);
     if (const std::string user = text_field(entry, "/username"); !user.empty())
         return to_base64(user + ":" + text_field(entry, "/password"));
-    const std::string helper = text_field(*config, "/credsStore");
+    const std::string helper = text_field(config, "/credsStore");
     return helper.empty() ? Result<std::string>("") : ask_helper(helper, host);
 }
 

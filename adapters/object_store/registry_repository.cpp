@@ -68,9 +68,8 @@ Result<http::Response> Repository::send(RegistryCall call, Download* download) {
         if (!answer) return answer;
         const std::string location = answer->header("location");
         if (answer->status / 100 == 3 && !location.empty() && ++redirects <= redirects_max) {
-            auto next = next_address(call.url, location);
-            if (!next) return tl::unexpected(next.error());
-            call.url = std::move(*next);
+            auto next = QUORATE_TRY(next_address(call.url, location));
+            call.url = std::move(next);
             continue;
         }
         // There was no login yet, or the token has expired, or the login has changed.
@@ -78,22 +77,20 @@ Result<http::Response> Repository::send(RegistryCall call, Download* download) {
         if (!denied || logged_in || origin_of(call.url) != access_.server) return answer;
         if (answer->status == 401) challenge_ = answer->header("www-authenticate");
         const std::string rejected = authorization_;
-        if (auto done = log_in(); !done) return tl::unexpected(done.error());
+        QUORATE_TRY(log_in());
         if (authorization_ == rejected) return answer;
         logged_in = true;
     }
 }
 
 Result<void> Repository::log_in() {
-    const auto login = find_registry_login(access_.host);
-    if (!login) return tl::unexpected(login.error());
+    const auto login = QUORATE_TRY(find_registry_login(access_.host));
     if (!challenge_.starts_with("Bearer ") && !challenge_.starts_with("bearer ")) {
-        authorization_ = login->empty() ? "" : "Basic " + *login;
+        authorization_ = login.empty() ? "" : "Basic " + login;
         return {};
     }
-    const auto token = fetch_token(*login);
-    if (!token) return tl::unexpected(token.error());
-    authorization_ = "Bearer " + *token;
+    const auto token = QUORATE_TRY(fetch_token(login));
+    authorization_ = "Bearer " + token;
     return {};
 }
 
@@ -111,10 +108,9 @@ Result<std::string> Repository::fetch_token(const std::string& login) {
                           .ca = access_.ca,
                           .through_proxy = true};
     if (!login.empty()) request.headers = {"Authorization: Basic " + login};
-    const auto answer = client_.send(request);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status != 200) return failure_of("", *answer);
-    const nlohmann::json json = parse_json(answer->body);
+    const auto answer = QUORATE_TRY(client_.send(request));
+    if (answer.status != 200) return failure_of("", answer);
+    const nlohmann::json json = parse_json(answer.body);
     std::string token = text_field(json, "/token", text_field(json, "/access_token"));
     const auto fits_header = [](char c) { return c > ' ' && c <= '~'; };
     if (!token.empty() && std::all_of(token.begin(), token.end(), fits_header)) return token;

@@ -54,9 +54,8 @@ Result<void> answer_request(ObjectStore& store, const std::string& request, std:
         });
     if (request != "list")
         return refused("is not known; use the same release on both sides", request);
-    const auto objects = store.objects();
-    if (!objects) return tl::unexpected(objects.error());
-    for (const Object& one : *objects)
+    const auto objects = QUORATE_TRY(store.objects());
+    for (const Object& one : objects)
         write_frame(out, Frame::data, std::to_string(one.size) + " " + one.name);
     return {};
 }
@@ -139,8 +138,7 @@ class RemoteStore final : public ObjectStore {
     }
 
     Result<void> ask(const std::string& request, const Sink& to) {
-        if (!socket_)
-            if (auto connected = connect(); !connected) return connected;
+        if (!socket_) QUORATE_TRY(connect());
         const std::string line = request + "\n";
         Result<void> taken;
         if (::send(socket_->get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) taken = broken();

@@ -41,15 +41,14 @@ class PartsUpload final : public Upload {
             part_ += bytes.substr(0, taken);
             bytes.remove_prefix(taken);
             if (part_.size() < upload_part_size) continue;
-            if (auto sent = send_part(); !sent) return sent;
+            QUORATE_TRY(send_part());
         }
         return {};
     }
 
     Result<void> finish() override {
         if (id_.empty()) return commit({"PUT", may_put, name_, "", part_});
-        if (!part_.empty())
-            if (auto sent = send_part(); !sent) return sent;
+        if (!part_.empty()) QUORATE_TRY(send_part());
         const std::string list =
             "<CompleteMultipartUpload>" + parts_ + "</CompleteMultipartUpload>";
         auto completed = commit({"POST", may_put, name_, "uploadId=" + id_, list});
@@ -80,23 +79,20 @@ class PartsUpload final : public Upload {
     }
 
     Result<void> begin() {
-        const auto answer = bucket_.must({"POST", may_put, name_, "uploads="});
-        if (!answer) return tl::unexpected(answer.error());
-        id_ = percent_encoded(parse_xml(answer->body).child("UploadId").text);
+        const auto answer = QUORATE_TRY(bucket_.must({"POST", may_put, name_, "uploads="}));
+        id_ = percent_encoded(parse_xml(answer.body).child("UploadId").text);
         if (!id_.empty()) return {};
         return refused("the server gave no UploadId; check that it supports multipart uploads",
                        bucket_.url_of(name_));
     }
 
     Result<void> send_part() {
-        if (id_.empty())
-            if (auto begun = begin(); !begun) return begun;
+        if (id_.empty()) QUORATE_TRY(begin());
         const std::string number = std::to_string(++number_);
-        const auto answer = bucket_.must(
-            {"PUT", may_put, name_, "partNumber=" + number + "&uploadId=" + id_, part_});
-        if (!answer) return tl::unexpected(answer.error());
+        const auto answer = QUORATE_TRY(bucket_.must(
+            {"PUT", may_put, name_, "partNumber=" + number + "&uploadId=" + id_, part_}));
         parts_ += "<Part><PartNumber>" + number + "</PartNumber><ETag>" +
-                  xml_escaped(answer->header("etag")) + "</ETag></Part>";
+                  xml_escaped(answer.header("etag")) + "</ETag></Part>";
         sent_ += part_.size();
         part_.clear();
         return {};
@@ -164,10 +160,9 @@ class S3 final : public ObjectStore {
         Cursor cursor;
         for (std::size_t pages = 0; pages < listing_pages_max && all.size() < objects_max;
              ++pages) {
-            const auto answer =
-                bucket_.must({"GET", "s3:ListBucket", "", listing_query(cursor, bucket_.prefix())});
-            if (!answer) return tl::unexpected(answer.error());
-            const auto next = read_page(parse_xml(answer->body), bucket_.prefix(), all);
+            const auto answer = QUORATE_TRY(bucket_.must(
+                {"GET", "s3:ListBucket", "", listing_query(cursor, bucket_.prefix())}));
+            const auto next = read_page(parse_xml(answer.body), bucket_.prefix(), all);
             if (!next)
                 return refused(
                     "the answer is not a list of this prefix's objects; check that "
@@ -198,13 +193,12 @@ class S3 final : public ObjectStore {
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
         const S3Call call{"HEAD", may_get, name};
-        const auto answer = bucket_.send(call);
-        if (!answer) return tl::unexpected(answer.error());
-        if (answer->status == 200) return refused("already exists", bucket_.url_of(name));
-        if (is_transient_in_s3(*answer)) return bucket_.failure_of(call, *answer);
+        const auto answer = QUORATE_TRY(bucket_.send(call));
+        if (answer.status == 200) return refused("already exists", bucket_.url_of(name));
+        if (is_transient_in_s3(answer)) return bucket_.failure_of(call, answer);
         // After any other answer than 404 the upload goes on: the key may be one that may only
         // write, and if not, the answer to the upload names the cause, which this one cannot.
-        return std::make_unique<PartsUpload>(bucket_, name, answer->status != 404);
+        return std::make_unique<PartsUpload>(bucket_, name, answer.status != 404);
     }
 
     Result<void> remove(const std::string& name) override {
@@ -229,11 +223,9 @@ Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
             "server",
             url);
     if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
-    const auto variables = Variables::read();
-    if (!variables) return tl::unexpected(variables.error());
-    if (auto access = find_s3_access(*variables); !access) return tl::unexpected(access.error());
-    if (auto found = check_credentials_source(*variables); !found)
-        return tl::unexpected(found.error());
+    const auto variables = QUORATE_TRY(Variables::read());
+    QUORATE_TRY(find_s3_access(variables));
+    QUORATE_TRY(check_credentials_source(variables));
     return std::make_unique<S3>(bucket, std::move(prefix));
 }
 

@@ -36,11 +36,10 @@ Result<S3Access> find_s3_access(const Variables& variables) {
         return refused("is not the name of a region, such as eu-west-1", "AWS_REGION");
     const std::string name =
         variables.get("AWS_ENDPOINT_URL_S3").empty() ? "AWS_ENDPOINT_URL" : "AWS_ENDPOINT_URL_S3";
-    const auto endpoint = endpoint_in(variables, name);
-    if (!endpoint) return tl::unexpected(endpoint.error());
-    if (endpoint->find_first_of("?#") != std::string::npos)
+    const auto endpoint = QUORATE_TRY(endpoint_in(variables, name));
+    if (endpoint.find_first_of("?#") != std::string::npos)
         return refused("contains parameters; remove them", name);
-    access.endpoint = *endpoint;
+    access.endpoint = endpoint;
     const std::string style = variables.get("AWS_S3_ADDRESSING_STYLE", "auto");
     if (style == "path")
         access.addressing = Addressing::path;

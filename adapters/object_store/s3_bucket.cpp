@@ -69,18 +69,15 @@ std::string Bucket::url_of(const std::string& object) const {
 }
 
 Result<void> Bucket::reload() {
-    const auto variables = Variables::read();
-    if (!variables) return tl::unexpected(variables.error());
-    auto access = find_s3_access(*variables);
-    if (!access) return tl::unexpected(access.error());
+    const auto variables = QUORATE_TRY(Variables::read());
+    auto access = QUORATE_TRY(find_s3_access(variables));
     // The other server may lack the snapshot that the next changes build on.
-    if (working_endpoint_ && *working_endpoint_ != access->endpoint)
+    if (working_endpoint_ && *working_endpoint_ != access.endpoint)
         return refused("has changed while the store was in use; restart the backup",
                        "AWS_ENDPOINT_URL");
-    access_ = std::move(*access);
-    auto credentials = provider_.current(*variables, access_);
-    if (!credentials) return tl::unexpected(credentials.error());
-    credentials_ = std::move(*credentials);
+    access_ = std::move(access);
+    auto credentials = QUORATE_TRY(provider_.current(variables, access_));
+    credentials_ = std::move(credentials);
     if (!region_.empty()) access_.region = region_;
     return {};
 }
@@ -141,7 +138,7 @@ bool Bucket::answers_as_virtual_host() const {
 Result<http::Response> Bucket::send(const S3Call& call, Download* download) {
     std::optional<std::string> redirected;
     bool renewed = false;
-    if (auto loaded = reload(); !loaded) return tl::unexpected(loaded.error());
+    QUORATE_TRY(reload());
     for (int corrections = 0;; ++corrections) {
         const bool virtual_host =
             access_.addressing == Addressing::automatic
@@ -170,7 +167,7 @@ Result<http::Response> Bucket::send(const S3Call& call, Download* download) {
             renewed = true;
             const Credentials rejected = credentials_;
             if (rejects_credentials(error)) provider_.forget();
-            if (auto loaded = reload(); !loaded) return tl::unexpected(loaded.error());
+            QUORATE_TRY(reload());
             if (credentials_ != rejected) continue;
         }
         if (!may_try_virtual_host() || !answers_as_virtual_host()) return answer;

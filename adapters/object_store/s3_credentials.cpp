@@ -42,28 +42,26 @@ Result<Grant> of_web_identity(const Variables& variables, const S3Access& access
     if (endpoint && endpoint->empty()) endpoint = endpoint_in(variables, "AWS_ENDPOINT_URL");
     if (!endpoint) return tl::unexpected(endpoint.error());
     if (endpoint->empty()) endpoint = amazon_endpoint("sts", access.region);
-    const auto token = read_secret(variables.get("AWS_WEB_IDENTITY_TOKEN_FILE"));
-    if (!token) return tl::unexpected(token.error());
+    const auto token = QUORATE_TRY(read_secret(variables.get("AWS_WEB_IDENTITY_TOKEN_FILE")));
     const std::string role = variables.get("AWS_ROLE_ARN");
-    const auto answer =
+    const auto answer = QUORATE_TRY(
         RetryingClient("check AWS_ENDPOINT_URL_STS and the network", is_transient_in_s3)
             .send({.url = *endpoint + "/",
                    .body = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=" +
                            percent_encoded(role) + "&RoleSessionName=" +
                            percent_encoded(variables.get("AWS_ROLE_SESSION_NAME", "quorate")) +
-                           "&WebIdentityToken=" + percent_encoded(*token),
+                           "&WebIdentityToken=" + percent_encoded(token),
                    .method = "POST",
                    .ca = access.ca,
-                   .through_proxy = true});
-    if (!answer) return tl::unexpected(answer.error());
-    if (!is_success(*answer)) {
-        const std::string what = "STS " + describe(error_in(*answer), {*token});
-        if (is_transient_in_s3(*answer)) return unavailable(what + "; try again later", role);
+                   .through_proxy = true}));
+    if (!is_success(answer)) {
+        const std::string what = "STS " + describe(error_in(answer), {token});
+        if (is_transient_in_s3(answer)) return unavailable(what + "; try again later", role);
         return refused(what + "; check that the role trusts the identity in " +
                            variables.get("AWS_WEB_IDENTITY_TOKEN_FILE"),
                        role);
     }
-    const XmlElement root = parse_xml(answer->body);
+    const XmlElement root = parse_xml(answer.body);
     const XmlElement& key = root.child("AssumeRoleWithWebIdentityResult").child("Credentials");
     return Grant{{key.child("AccessKeyId").text, key.child("SecretAccessKey").text,
                   key.child("SessionToken").text, ""},
@@ -73,12 +71,11 @@ Result<Grant> of_web_identity(const Variables& variables, const S3Access& access
 // The body of an answer of the container's or the instance's service for credentials. These are
 // never asked through a proxy.
 Result<std::string> ask_metadata(const http::Request& request, const std::string& advice) {
-    auto answer = RetryingClient(advice).send(request);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 200) return std::move(answer->body);
-    const std::string what = "returned HTTP " + std::to_string(answer->status) + "; " + advice;
+    auto answer = QUORATE_TRY(RetryingClient(advice).send(request));
+    if (answer.status == 200) return std::move(answer.body);
+    const std::string what = "returned HTTP " + std::to_string(answer.status) + "; " + advice;
     const std::string where = origin_of(request.url)->text();
-    return is_transient_status(*answer) ? unavailable(what, where) : refused(what, where);
+    return is_transient_status(answer) ? unavailable(what, where) : refused(what, where);
 }
 
 Result<Grant> grant_in(const Result<std::string>& body) {
@@ -104,14 +101,13 @@ Result<Grant> of_container(const Variables& variables, const S3Access& access) {
                      origin->host == "169.254.170.23" || origin->host == "[fd00:ec2::23]"))
         return refused("must use https, or a loopback address, or the address of ECS or EKS", full);
     const std::string file = variables.get("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
-    const auto token = file.empty()
-                           ? Result<std::string>(variables.get("AWS_CONTAINER_AUTHORIZATION_TOKEN"))
-                           : read_secret(file);
-    if (!token) return tl::unexpected(token.error());
-    if (!is_printable(*token))
+    const auto token = QUORATE_TRY(
+        file.empty() ? Result<std::string>(variables.get("AWS_CONTAINER_AUTHORIZATION_TOKEN"))
+                     : read_secret(file));
+    if (!is_printable(token))
         return refused("is not one line of text", "AWS_CONTAINER_AUTHORIZATION_TOKEN");
     http::Request request{.url = url, .ca = access.ca};
-    if (!token->empty()) request.headers = {"Authorization: " + *token};
+    if (!token.empty()) request.headers = {"Authorization: " + token};
     return grant_in(ask_metadata(request, "check the role of the ECS task or of the pod"));
 }
 
@@ -123,20 +119,18 @@ Result<Grant> of_instance(const Variables& variables, const S3Access&) {
         endpoint = variables.get("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE") == "IPv6"
                        ? "http://[fd00:ec2::254]"
                        : "http://169.254.169.254";
-    const auto token = ask_metadata(
+    const auto token = QUORATE_TRY(ask_metadata(
         {.url = *endpoint + "/latest/api/token",
          .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 300", "Content-Length: 0"},
          .method = "PUT"},
         "enable the instance's metadata service, with a hop limit of 2 for containers, or set "
-        "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-    if (!token) return tl::unexpected(token.error());
+        "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"));
     const std::string advice =
         "attach a role to the instance, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
     http::Request request{.url = *endpoint + "/latest/meta-data/iam/security-credentials/",
-                          .headers = {"X-aws-ec2-metadata-token: " + quoted_in_line(*token)}};
-    const auto roles = ask_metadata(request, advice);
-    if (!roles) return tl::unexpected(roles.error());
-    request.url += percent_encoded(roles->substr(0, roles->find_first_of("\r\n")), "+=,@");
+                          .headers = {"X-aws-ec2-metadata-token: " + quoted_in_line(token)}};
+    const auto roles = QUORATE_TRY(ask_metadata(request, advice));
+    request.url += percent_encoded(roles.substr(0, roles.find_first_of("\r\n")), "+=,@");
     return grant_in(ask_metadata(request, advice));
 }
 
@@ -170,16 +164,15 @@ Result<Source> of_profile(const Variables& variables) {
     const fs::path file = variables.get("AWS_SHARED_CREDENTIALS_FILE",
                                         fs::path(variables.get("HOME", "/")) / ".aws/credentials");
     const std::string profile = variables.get("AWS_PROFILE", "default");
-    const auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text)
+    const auto text = QUORATE_TRY(read_file(file));
+    if (!text)
         return refused(
             "needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a role, or the file " +
                 file.string() + "; see docs/stores.md",
             "S3");
     boost::property_tree::ptree all;
     try {
-        std::istringstream lines(**text);
+        std::istringstream lines(*text);
         boost::property_tree::read_ini(lines, all);
     } catch (const boost::property_tree::ini_parser_error& error) {
         return refused("line " + std::to_string(error.line()) + ": " + error.message(), file);

@@ -9,20 +9,18 @@ namespace quorate::store {
 namespace fs = std::filesystem;
 
 Result<std::string> read_secret(const fs::path& file) {
-    auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text) return refused("does not exist; create it, or correct its name", file);
-    (*text)->resize((*text)->find_last_not_of(" \t\r\n") + 1);
-    return std::move(**text);
+    auto text = QUORATE_TRY(read_file(file));
+    if (!text) return refused("does not exist; create it, or correct its name", file);
+    text->resize(text->find_last_not_of(" \t\r\n") + 1);
+    return std::move(*text);
 }
 
 Result<Variables> Variables::read() {
     Variables variables;
     variables.directory_ = variables.get("QUORATE_STORE_SECRETS_DIR");
     if (variables.directory_.empty()) return variables;
-    const auto names = names_in(variables.directory_);
-    if (!names) return tl::unexpected(names.error());
-    for (const std::string& name : *names) {
+    const auto names = QUORATE_TRY(names_in(variables.directory_));
+    for (const std::string& name : names) {
         const fs::path file = variables.directory_ / name;
         // Kubernetes keeps the versions of a Secret in directories beside the files.
         if (std::error_code error; !fs::is_regular_file(file, error)) continue;

@@ -24,14 +24,11 @@ struct Made {
 };
 
 Result<Made> make_pair(std::optional<Instant> now) {
-    const auto made =
-        issue({.role = Role::authority, .now = now.value_or(clock::wall())}, the_authority);
-    if (!made) return tl::unexpected(made.error());
-    auto certificate = encoded(made->certificate.get(), the_authority);
-    if (!certificate) return tl::unexpected(certificate.error());
-    auto key = encoded(made->key.get(), the_authority);
-    if (!key) return tl::unexpected(key.error());
-    return Made{std::move(*certificate), std::move(*key)};
+    const auto made = QUORATE_TRY(
+        issue({.role = Role::authority, .now = now.value_or(clock::wall())}, the_authority));
+    auto certificate = QUORATE_TRY(encoded(made.certificate.get(), the_authority));
+    auto key = QUORATE_TRY(encoded(made.key.get(), the_authority));
+    return Made{std::move(certificate), std::move(key)};
 }
 
 // The first `most` certificates, as PEM.
@@ -70,19 +67,17 @@ Stage stage_of(const Authority& authority) {
 }
 
 Result<Authority> make_authority(std::optional<Instant> now) {
-    auto made = make_pair(now);
-    if (!made) return tl::unexpected(made.error());
-    return Authority{std::move(made->certificate), std::move(made->key)};
+    auto made = QUORATE_TRY(make_pair(now));
+    return Authority{std::move(made.certificate), std::move(made.key)};
 }
 
 Result<Authority> trust_next(const Authority& authority, std::optional<Instant> now) {
     if (stage_of(authority) != Stage::settled)
         return not_now("a CA rotation is already in progress");
-    auto made = make_pair(now);
-    if (!made) return tl::unexpected(made.error());
+    auto made = QUORATE_TRY(make_pair(now));
     Authority next = authority;
-    next.certificates += made->certificate;
-    next.next_key = std::move(made->key);
+    next.certificates += made.certificate;
+    next.next_key = std::move(made.key);
     ++next.revision;
     return next;
 }
@@ -91,27 +86,23 @@ Result<Authority> sign_by_next(const Authority& authority) {
     if (stage_of(authority) != Stage::next_is_trusted) return not_now("no new CA is trusted yet");
     Authority next = authority;
     next.former_key = std::exchange(next.key, std::exchange(next.next_key, ""));
-    auto certificates = headed_by(next.key, next.certificates);
-    if (!certificates) return tl::unexpected(certificates.error());
-    next.certificates = std::move(*certificates);
+    auto certificates = QUORATE_TRY(headed_by(next.key, next.certificates));
+    next.certificates = std::move(certificates);
     ++next.revision;
     return next;
 }
 
 Result<Authority> forget_former(const Authority& authority) {
     if (stage_of(authority) != Stage::next_signs) return not_now("there is no old CA to remove");
-    auto in_order = headed_by(authority.key, authority.certificates);
-    if (!in_order) return tl::unexpected(in_order.error());
-    std::vector<Certificate> trusted = certificates_in(*in_order);
+    auto in_order = QUORATE_TRY(headed_by(authority.key, authority.certificates));
+    std::vector<Certificate> trusted = certificates_in(in_order);
     std::vector<Certificate> former;
     std::move(trusted.begin() + 1, trusted.end(), std::back_inserter(former));
     for (Certificate& older : certificates_in(authority.former))
         former.push_back(std::move(older));
-    auto certificates = joined(trusted, 1);
-    if (!certificates) return tl::unexpected(certificates.error());
-    auto forgotten = joined(former, former_max);
-    if (!forgotten) return tl::unexpected(forgotten.error());
-    return Authority{std::move(*certificates), authority.key, "", std::move(*forgotten),
+    auto certificates = QUORATE_TRY(joined(trusted, 1));
+    auto forgotten = QUORATE_TRY(joined(former, former_max));
+    return Authority{std::move(certificates), authority.key, "", std::move(forgotten),
                      authority.revision + 1};
 }
 
@@ -132,12 +123,10 @@ bool follows(const Authority& newer, const Authority& older) {
 }
 
 Result<std::optional<Authority>> read_authority(const fs::path& dir) {
-    auto certificates = read_file(dir / "ca.crt");
-    if (!certificates) return tl::unexpected(certificates.error());
-    auto key = read_file(dir / "ca.key");
-    if (!key) return tl::unexpected(key.error());
-    if (!*certificates || !*key) return std::optional<Authority>();
-    Authority authority{std::move(**certificates), std::move(**key)};
+    auto certificates = QUORATE_TRY(read_file(dir / "ca.crt"));
+    auto key = QUORATE_TRY(read_file(dir / "ca.key"));
+    if (!certificates || !key) return std::optional<Authority>();
+    Authority authority{std::move(*certificates), std::move(*key)};
     const auto part = [&dir](const char* name) {
         const fs::path path = part_of(dir, "ca", name);
         const auto text = path.empty() ? std::nullopt : read_file(path).value_or(std::nullopt);

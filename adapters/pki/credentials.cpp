@@ -29,13 +29,10 @@ Result<Credentials> renewed(Credentials held, const std::string& name, const Aut
         return refused("ca.key does not match the first certificate in ca.crt", where);
     held.authorities = authority.certificates;
     if (can_be_kept(held, name, signer.certificate.get(), now)) return held;
-    const auto made = issue({Role::client, &signer, {}, now, name}, where);
-    if (!made) return tl::unexpected(made.error());
-    const auto certificate = encoded(made->certificate.get(), where);
-    if (!certificate) return tl::unexpected(certificate.error());
-    const auto key = encoded(made->key.get(), where);
-    if (!key) return tl::unexpected(key.error());
-    return Credentials{authority.certificates, *certificate, *key};
+    const auto made = QUORATE_TRY(issue({Role::client, &signer, {}, now, name}, where));
+    const auto certificate = QUORATE_TRY(encoded(made.certificate.get(), where));
+    const auto key = QUORATE_TRY(encoded(made.key.get(), where));
+    return Credentials{authority.certificates, certificate, key};
 }
 
 }  // namespace quorate::pki

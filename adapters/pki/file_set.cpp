@@ -54,13 +54,12 @@ Result<std::string> make_set(const fs::path& dir, const std::string& name,
     std::string made = (dir / pairs / (name + ".XXXXXX")).string();
     if (::mkdtemp(made.data()) == nullptr) return failed("create a directory", errno, made);
     for (const Part& part : parts)
-        if (auto written = write_part(fs::path(made) / part.name, part); !written)
-            return tl::unexpected(written.error());
+        QUORATE_TRY(write_part(fs::path(made) / part.name, part));
     return fs::path(made).filename().string();
 }
 
 Result<void> turn_link(const fs::path& dir, const std::string& name, const std::string& to) {
-    if (auto put = put_link(dir / pairs / name, to); !put) return put;
+    QUORATE_TRY(put_link(dir / pairs / name, to));
     return sync(dir / pairs);
 }
 
@@ -69,7 +68,7 @@ Result<void> link_names(const fs::path& dir, const std::string& name) {
     bool changed = false;
     for (const char* part : named_parts) {
         if (target_of(name_of(dir, name, part)) == within(name, part)) continue;
-        if (auto put = put_link(name_of(dir, name, part), within(name, part)); !put) return put;
+        QUORATE_TRY(put_link(name_of(dir, name, part), within(name, part)));
         changed = true;
     }
     if (!changed) return {};
@@ -87,13 +86,11 @@ bool are_plain_files(const fs::path& dir, const std::string& name) {
 Result<void> link_plain_files(const fs::path& dir, const std::string& name) {
     std::vector<Part> parts;
     for (const char* part : named_parts) {
-        auto text = read_file(name_of(dir, name, part));
-        if (!text) return tl::unexpected(text.error());
-        parts.push_back({part, text->value_or(""), 0600});
+        auto text = QUORATE_TRY(read_file(name_of(dir, name, part)));
+        parts.push_back({part, text.value_or(""), 0600});
     }
-    auto made = make_set(dir, name, parts);
-    if (!made) return tl::unexpected(made.error());
-    if (auto turned = turn_link(dir, name, *made); !turned) return turned;
+    auto made = QUORATE_TRY(make_set(dir, name, parts));
+    QUORATE_TRY(turn_link(dir, name, made));
     return link_names(dir, name);
 }
 
@@ -124,12 +121,10 @@ Result<void> replace_set(const fs::path& dir, const std::string& name,
                          const std::vector<Part>& parts) {
     if (::mkdir((dir / pairs).c_str(), 0700) != 0 && errno != EEXIST)
         return failed("create the directory", errno, dir / pairs);
-    if (are_plain_files(dir, name))
-        if (auto linked = link_plain_files(dir, name); !linked) return linked;
-    auto made = make_set(dir, name, parts);
-    if (!made) return tl::unexpected(made.error());
-    if (auto turned = turn_link(dir, name, *made); !turned) return turned;
-    if (auto linked = link_names(dir, name); !linked) return linked;
+    if (are_plain_files(dir, name)) QUORATE_TRY(link_plain_files(dir, name));
+    auto made = QUORATE_TRY(make_set(dir, name, parts));
+    QUORATE_TRY(turn_link(dir, name, made));
+    QUORATE_TRY(link_names(dir, name));
     remove_others(dir, name);
     return {};
 }

@@ -60,30 +60,26 @@ fs::path whole_path(const fs::path& dir) {
 // --- reading -------------------------------------------------------------------------------------
 
 Result<std::string> text_in(const fs::path& path) {
-    auto text = read_file(path);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text) return damaged("a CA file is missing", path);
-    return std::move(**text);
+    auto text = QUORATE_TRY(read_file(path));
+    if (!text) return damaged("a CA file is missing", path);
+    return std::move(*text);
 }
 
 Result<std::vector<Certificate>> certificates_of(const fs::path& path) {
-    auto text = text_in(path);
-    if (!text) return tl::unexpected(text.error());
-    auto found = certificates_in(*text);
+    auto text = QUORATE_TRY(text_in(path));
+    auto found = certificates_in(text);
     if (found.empty()) return damaged("not a certificate: " + openssl_text(), path);
     return found;
 }
 
 // The key, and the certificate of the file that belongs to it.
 Result<Identity> identity_of(const fs::path& dir, const std::string& file) {
-    auto certificates = certificates_of(crt_of(dir, file));
-    if (!certificates) return tl::unexpected(certificates.error());
-    auto text = text_in(key_of(dir, file));
-    if (!text) return tl::unexpected(text.error());
+    auto certificates = QUORATE_TRY(certificates_of(crt_of(dir, file)));
+    auto text = QUORATE_TRY(text_in(key_of(dir, file)));
     Identity found;
-    found.key = key_in(*text);
+    found.key = key_in(text);
     if (!found.key) return damaged("not a private key: " + openssl_text(), key_of(dir, file));
-    for (Certificate& one : *certificates)
+    for (Certificate& one : certificates)
         if (!found.certificate && belong_together(one.get(), found.key.get()))
             found.certificate = std::move(one);
     if (!found.certificate)
@@ -98,19 +94,17 @@ struct Signer {
 };
 
 Result<Signer> signer_in(const fs::path& dir, Instant now) {
-    auto identity = identity_of(dir, "ca");
-    if (!identity) return tl::unexpected(identity.error());
-    if (end_of(identity->certificate.get()) <= now)
+    auto identity = QUORATE_TRY(identity_of(dir, "ca"));
+    if (end_of(identity.certificate.get()) <= now)
         return refused(
             "the certificate authority has expired; replace it: quorate certificates rotate "
             "--authority --finish",
             crt_of(dir, "ca"));
-    auto authority = read_authority(dir);
-    if (!authority) return tl::unexpected(authority.error());
+    auto authority = QUORATE_TRY(read_authority(dir));
     Signer signer;
-    signer.identity = std::move(*identity);
-    if (*authority) signer.trusted = certificates_in((*authority)->certificates);
-    if (*authority) signer.former = certificates_in((*authority)->former);
+    signer.identity = std::move(identity);
+    if (authority) signer.trusted = certificates_in(authority->certificates);
+    if (authority) signer.former = certificates_in(authority->former);
     return signer;
 }
 
@@ -133,14 +127,11 @@ enum class Missing { is_made, is_refused };
 // The functions below need the lock of take_turn() (file_set.hpp).
 Result<void> put_leaf(const fs::path& dir, const Leaf& leaf, const Signer& signer, Instant now) {
     const std::string where = crt_of(dir, leaf.file);
-    const auto made = issue({leaf.role, &signer.identity, leaf.names, now}, where);
-    if (!made) return tl::unexpected(made.error());
-    auto certificate = encoded(made->certificate.get(), where);
-    if (!certificate) return tl::unexpected(certificate.error());
-    auto own_key = encoded(made->key.get(), where);
-    if (!own_key) return tl::unexpected(own_key.error());
+    const auto made = QUORATE_TRY(issue({leaf.role, &signer.identity, leaf.names, now}, where));
+    auto certificate = QUORATE_TRY(encoded(made.certificate.get(), where));
+    auto own_key = QUORATE_TRY(encoded(made.key.get(), where));
     return replace_set(dir, leaf.file,
-                       {{"crt", std::move(*certificate), 0644}, {"key", std::move(*own_key)}});
+                       {{"crt", std::move(certificate), 0644}, {"key", std::move(own_key)}});
 }
 
 Result<bool> is_good(const fs::path& dir, const Leaf& leaf, const Signer& signer, Instant now,
@@ -148,9 +139,8 @@ Result<bool> is_good(const fs::path& dir, const Leaf& leaf, const Signer& signer
     std::error_code error;
     // A crash can leave a key without a certificate.
     if (missing == Missing::is_made && !fs::exists(crt_of(dir, leaf.file), error)) return false;
-    const auto found = identity_of(dir, leaf.file);
-    if (!found) return tl::unexpected(found.error());
-    X509* certificate = found->certificate.get();
+    const auto found = QUORATE_TRY(identity_of(dir, leaf.file));
+    X509* certificate = found.certificate.get();
     const bool trusted = signer_of(certificate, signer.trusted) != nullptr;
     if (!trusted && signer_of(certificate, signer.former) == nullptr)
         return damaged("the certificate is not signed by the ca.crt in its directory",
@@ -170,17 +160,15 @@ Result<void> ensure_leaves(const fs::path& dir, const std::vector<Leaf>& leaves,
     if (!fs::exists(whole, error)) return damaged("a CA file is missing", crt_of(whole, "ca"));
     const auto turn = take_turn(whole);
     if (!turn) return tl::unexpected(turn.error());
-    const auto signer = signer_in(whole, at);
-    if (!signer) return tl::unexpected(signer.error());
+    const auto signer = QUORATE_TRY(signer_in(whole, at));
     // If one certificate is damaged, none is replaced.
     std::vector<Leaf> wanted;
     for (const Leaf& leaf : leaves) {
-        const auto good = is_good(whole, leaf, *signer, at, missing);
-        if (!good) return tl::unexpected(good.error());
-        if (!*good) wanted.push_back(leaf);
+        const auto good = QUORATE_TRY(is_good(whole, leaf, signer, at, missing));
+        if (!good) wanted.push_back(leaf);
     }
     for (const Leaf& leaf : wanted)
-        if (auto put = put_leaf(whole, leaf, *signer, at); !put) return put;
+        QUORATE_TRY(put_leaf(whole, leaf, signer, at));
     return {};
 }
 
@@ -220,9 +208,8 @@ Result<Names> certificates_there(const fs::path& dir) {
 // --- creation ------------------------------------------------------------------------------------
 
 Result<void> fill(const fs::path& dir, const Names& names, Instant now) {
-    const auto authority = make_authority(now);
-    if (!authority) return tl::unexpected(authority.error());
-    if (auto written = write_authority(dir, *authority); !written) return written;
+    const auto authority = QUORATE_TRY(make_authority(now));
+    QUORATE_TRY(write_authority(dir, authority));
     return ensure_leaves(dir, leaves_of_etcd(names), now, Missing::is_made);
 }
 
@@ -249,29 +236,28 @@ Result<bool> create(const fs::path& dir, const Names& names, Instant now) {
 
 Result<void> ensure_pki(const fs::path& dir, const Names& names, std::optional<Instant> now) {
     const fs::path whole = whole_path(dir);
-    if (auto good = check_names(names, whole); !good) return good;
+    QUORATE_TRY(check_names(names, whole));
     std::error_code error;
     const bool there = fs::exists(whole, error);
     if (error) return system_failed("cannot inspect the directory", error.value(), whole);
     const bool empty = there && fs::is_directory(whole, error) && fs::is_empty(whole, error);
     if (error) return system_failed("cannot inspect the directory", error.value(), whole);
     if (!there || empty) {
-        const auto created = create(whole, names, now.value_or(clock::wall()));
-        if (!created) return tl::unexpected(created.error());
-        if (*created) return {};
+        const auto created = QUORATE_TRY(create(whole, names, now.value_or(clock::wall())));
+        if (created) return {};
     }
     return ensure_leaves(whole, leaves_of_etcd(names), now, Missing::is_refused);
 }
 
 Result<void> ensure_etcd_certificates(const fs::path& dir, const Names& names,
                                       std::optional<Instant> now) {
-    if (auto good = check_names(names, dir); !good) return good;
+    QUORATE_TRY(check_names(names, dir));
     return ensure_leaves(dir, leaves_of_etcd(names), now, Missing::is_made);
 }
 
 Result<void> ensure_certificate(const fs::path& dir, const std::string& file,
                                 const std::string& name, std::optional<Instant> now) {
-    if (auto good = check_names({name}, dir); !good) return good;
+    QUORATE_TRY(check_names({name}, dir));
     return ensure_leaves(dir, {{file, Role::agent, {name}}}, now, Missing::is_made);
 }
 
@@ -279,8 +265,7 @@ Result<Names> renew(const fs::path& dir, Names files, std::optional<Instant> now
     const Instant at = now.value_or(clock::wall());
     const auto turn = take_turn(dir);
     if (!turn) return tl::unexpected(turn.error());
-    const auto signer = signer_in(dir, at);
-    if (!signer) return tl::unexpected(signer.error());
+    const auto signer = QUORATE_TRY(signer_in(dir, at));
     if (files.empty()) {
         auto all = certificates_there(dir);
         if (!all) return all;
@@ -288,45 +273,39 @@ Result<Names> renew(const fs::path& dir, Names files, std::optional<Instant> now
     }
     Names renewed;
     for (const std::string& file : files) {
-        const auto found = certificates_of(crt_of(dir, file));
-        if (!found) return tl::unexpected(found.error());
-        X509* certificate = found->front().get();
+        const auto found = QUORATE_TRY(certificates_of(crt_of(dir, file)));
+        X509* certificate = found.front().get();
         const auto role = role_of(certificate);
         if (!role) continue;
-        if (auto put = put_leaf(dir, {file, *role, names_in(certificate)}, *signer, at); !put)
-            return tl::unexpected(put.error());
+        QUORATE_TRY(put_leaf(dir, {file, *role, names_in(certificate)}, signer, at));
         renewed.push_back(file);
     }
     return renewed;
 }
 
 Result<std::vector<Listed>> list(const fs::path& dir) {
-    const auto authorities = certificates_of(crt_of(dir, "ca"));
-    if (!authorities) return tl::unexpected(authorities.error());
-    const auto files = certificates_there(dir);
-    if (!files) return tl::unexpected(files.error());
+    const auto authorities = QUORATE_TRY(certificates_of(crt_of(dir, "ca")));
+    const auto files = QUORATE_TRY(certificates_there(dir));
     std::vector<Listed> all;
     const auto add = [&](const std::string& file, X509* certificate) {
-        X509* signer = signer_of(certificate, *authorities);
+        X509* signer = signer_of(certificate, authorities);
         all.push_back({file + ".crt", purpose_of(file, certificate), common_name_of(certificate),
                        fingerprint_of(certificate), signer == nullptr ? "" : fingerprint_of(signer),
                        end_of(certificate), due_of(certificate)});
     };
-    for (const Certificate& one : *authorities)
+    for (const Certificate& one : authorities)
         add("ca", one.get());
-    for (const std::string& file : *files) {
+    for (const std::string& file : files) {
         if (file == "ca") continue;
-        const auto found = certificates_of(crt_of(dir, file));
-        if (!found) return tl::unexpected(found.error());
-        add(file, found->front().get());
+        const auto found = QUORATE_TRY(certificates_of(crt_of(dir, file)));
+        add(file, found.front().get());
     }
     return all;
 }
 
 Result<Validity> validity_of(const fs::path& file) {
-    const auto found = certificates_of(file);
-    if (!found) return tl::unexpected(found.error());
-    return Validity{end_of(found->front().get()), due_of(found->front().get())};
+    const auto found = QUORATE_TRY(certificates_of(file));
+    return Validity{end_of(found.front().get()), due_of(found.front().get())};
 }
 
 }  // namespace quorate::pki

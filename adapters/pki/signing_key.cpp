@@ -37,9 +37,8 @@ std::optional<RawPublicKey> raw_public_key(std::string_view text) {
 Result<SigningKey> new_signing_key() {
     const Key key(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"));
     if (!key) return unavailable("cannot be created: " + openssl_text(), signing_key_file);
-    auto pem = encoded(key.get(), signing_key_file);
-    if (!pem) return tl::unexpected(pem.error());
-    return parse_signing_key(std::move(*pem), signing_key_file);
+    auto pem = QUORATE_TRY(encoded(key.get(), signing_key_file));
+    return parse_signing_key(std::move(pem), signing_key_file);
 }
 
 Result<SigningKey> parse_signing_key(std::string pem, const std::string& where) {
@@ -57,23 +56,20 @@ Result<SigningKey> parse_signing_key(std::string pem, const std::string& where) 
 }
 
 Result<SigningKey> read_signing_key(const std::filesystem::path& file) {
-    auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text) return SigningKey{};
-    return parse_signing_key(std::move(**text), file);
+    auto text = QUORATE_TRY(read_file(file));
+    if (!text) return SigningKey{};
+    return parse_signing_key(std::move(*text), file);
 }
 
 Result<void> ensure_signing_key(const std::filesystem::path& file) {
     if (present(file)) return {};
-    const auto key = new_signing_key();
-    if (!key) return tl::unexpected(key.error());
-    return replace_file(file, key->pem);
+    const auto key = QUORATE_TRY(new_signing_key());
+    return replace_file(file, key.pem);
 }
 
 Result<std::string> public_signing_key(const std::filesystem::path& file) {
-    const auto key = read_signing_key(file);
-    if (!key) return tl::unexpected(key.error());
-    return key->public_key;
+    const auto key = QUORATE_TRY(read_signing_key(file));
+    return key.public_key;
 }
 
 bool is_public_signing_key(std::string_view text) { return raw_public_key(text).has_value(); }

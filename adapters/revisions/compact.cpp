@@ -8,7 +8,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/disk/bytes.hpp"
-#include "adapters/revisions/manifest.hpp"
+#include "adapters/revisions/content.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 

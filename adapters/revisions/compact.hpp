@@ -24,7 +24,7 @@ struct ToCompact {
     Revision served;                     // the newest that clients may have seen
     std::int64_t beyond = 0;             // the store begins so far after that and its own newest
     std::filesystem::path changes = {};  // after the snapshot, by fetch_point(); it may be missing
-    std::string ancestry = {};           // the record for the new timeline (manifest.hpp)
+    std::string ancestry = {};           // the record for the new timeline (backup/manifest.hpp)
 };
 
 // Any release restores the result (measured from 3.4.23 to 3.7.3). Keeps all keys in memory.

@@ -9,7 +9,6 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::revisions {
@@ -173,33 +172,29 @@ Result<LogHash> read_log_hash(const std::filesystem::path& db) {
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
                                    const std::filesystem::path& today, AuthStep step) {
     using enum KeyChange::What;
-    const auto then = live_records(snapshot);
-    if (!then) return tl::unexpected(then.error());
-    const auto now = live_records(today);
-    if (!now) return tl::unexpected(now.error());
-    const auto users_then = read_users(snapshot);
-    if (!users_then) return tl::unexpected(users_then.error());
-    const auto users_now = read_users(today);
-    if (!users_now) return tl::unexpected(users_now.error());
-    const Users restored = after_step(*users_then, step);
+    const auto then = QUORATE_TRY(live_records(snapshot));
+    const auto now = QUORATE_TRY(live_records(today));
+    const auto users_then = QUORATE_TRY(read_users(snapshot));
+    const auto users_now = QUORATE_TRY(read_users(today));
+    const Users restored = after_step(users_then, step);
     Comparison comparison;
-    comparison.users = compare_users(restored, *users_now);
+    comparison.users = compare_users(restored, users_now);
     comparison.authentication = restored.enabled;
-    comparison.authentication_today = users_now->enabled;
+    comparison.authentication_today = users_now.enabled;
     std::map<std::uint64_t, LockHolder> holders;  // of keys with a lease that were changed since
     const auto is_live = [](const NewestRecords::Record* record, const RecordKey& key) {
         return record != nullptr && record->place == key.place;
     };
     auto read = each_record(snapshot, [&](const RecordKey& key, std::string_view value) {
         const std::uint64_t hash = disk::fnv1a64(user_key(value));
-        const NewestRecords::Record* record = find(*then, hash);
+        const NewestRecords::Record* record = find(then, hash);
         if (!is_live(record, key)) return;
         if (const std::string by = encryption_of(user_value(value)); !by.empty())
             comparison.encrypted_by.insert(by);
         constexpr std::string_view bootstrap = "/bootstrap/";
         if (const std::string_view name = user_key(value); name.starts_with(bootstrap))
             comparison.k3s_tokens.emplace(name.substr(bootstrap.size()));
-        const NewestRecords::Record* successor = find(*now, hash);
+        const NewestRecords::Record* successor = find(now, hash);
         if (successor != nullptr && successor->content == record->content) return;
         count_change(comparison, user_key(value), successor == nullptr ? back : older);
         if (lease_of(value) == 0 || user_key(value).starts_with(objects_prefix)) return;
@@ -211,8 +206,8 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
     if (!read) return tl::unexpected(read.error());
     read = each_record(today, [&](const RecordKey& key, std::string_view value) {
         const std::uint64_t hash = disk::fnv1a64(user_key(value));
-        if (!is_live(find(*now, hash), key)) return;
-        if (find(*then, hash) == nullptr) count_change(comparison, user_key(value), lost);
+        if (!is_live(find(now, hash), key)) return;
+        if (find(then, hash) == nullptr) count_change(comparison, user_key(value), lost);
         if (const auto held = holders.find(hash);
             held != holders.end() && held->second != holder_of(value))
             list_key(comparison.locks, user_key(value), older);

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/base/result.hpp"
@@ -17,12 +18,17 @@
 
 namespace quorate::revisions {
 
+// The ancestry lies in the database itself, so that it reaches every member with the data and is in
+// every snapshot. etcd copies a bucket that it does not know, and does not hash it.
+inline constexpr std::string_view ancestry_bucket = "quorate";
+inline constexpr std::string_view ancestry_key = "ancestry";
+
 struct Content {
     Revision revision{1};       // the newest, also when its record was compacted away
     std::uint64_t keys = 0;     // that exist at this revision
     std::uint64_t records = 0;  // every kept revision of every key
     AuthState auth = {};
-    std::string ancestry = {};  // its record (manifest.hpp); empty: it was never restored
+    std::string ancestry = {};  // its record (backup/manifest.hpp); empty: it was never restored
 };
 
 // Refused: the file is damaged or is no database of etcd.

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/disk/bbolt.hpp"
-#include "adapters/revisions/tail.hpp"
+#include "adapters/revisions/change.hpp"
 
 namespace quorate::revisions {
 

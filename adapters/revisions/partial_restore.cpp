@@ -86,12 +86,11 @@ void add_current(KeyContents& keys, const etcd::StoredKey& one) {
 Result<void> read_named(etcd::Client& member, const std::set<std::string>& names,
                         KeyContents& keys) {
     for (auto next = names.begin(); next != names.end();) {
-        const auto page = read_page(member, *next, *names.rbegin());
-        if (!page) return tl::unexpected(page.error());
-        if (page->empty()) break;
-        for (const etcd::StoredKey& one : *page)
+        const auto page = QUORATE_TRY(read_page(member, *next, *names.rbegin()));
+        if (page.empty()) break;
+        for (const etcd::StoredKey& one : page)
             if (names.contains(one.key)) add_current(keys, one);
-        next = names.upper_bound(page->back().key);
+        next = names.upper_bound(page.back().key);
     }
     return {};
 }
@@ -99,12 +98,11 @@ Result<void> read_named(etcd::Client& member, const std::set<std::string>& names
 Result<void> read_services(etcd::Client& member, KeyContents& keys) {
     const std::string prefix = "/registry/services/specs/";
     for (std::string next = prefix;;) {
-        const auto page = read_page(member, next, prefix + '\xFF');
-        if (!page) return tl::unexpected(page.error());
-        if (page->empty()) return {};
-        for (const etcd::StoredKey& one : *page)
+        const auto page = QUORATE_TRY(read_page(member, next, prefix + '\xFF'));
+        if (page.empty()) return {};
+        for (const etcd::StoredKey& one : page)
             add_current(keys, one);
-        next = page->back().key + '\0';
+        next = page.back().key + '\0';
     }
 }
 
@@ -117,13 +115,11 @@ struct KeyRestorer {
 
     // Unavailable: another attempt may succeed.
     Result<PartialRestorePlan> attempt() {
-        const auto current = read_current_keys(member, saved);
-        if (!current) return tl::unexpected(current.error());
-        PartialRestorePlan plan = plan_partial_restore(saved, *current, options);
+        const auto current = QUORATE_TRY(read_current_keys(member, saved));
+        PartialRestorePlan plan = plan_partial_restore(saved, current, options);
         for (const RestoreTransaction& transaction : plan.transactions) {
             if (transaction.after_pause) std::this_thread::sleep_for(pause_for_controllers);
-            if (auto done = write(transaction, *current); !done)
-                return tl::unexpected(done.error());
+            QUORATE_TRY(write(transaction, current));
             for (const std::string& key : transaction.keys)
                 written[key] = plan.steps[key];
         }
@@ -194,11 +190,8 @@ Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& sav
         has_service = has_service || !content.object.addresses.empty();
     }
     CurrentKeys current;
-    if (auto read = read_named(member, names, current.keys); !read)
-        return tl::unexpected(read.error());
-    if (has_service)
-        if (auto read = read_services(member, current.keys); !read)
-            return tl::unexpected(read.error());
+    QUORATE_TRY(read_named(member, names, current.keys));
+    if (has_service) QUORATE_TRY(read_services(member, current.keys));
     for (const std::int64_t lease : leases) {
         const auto answer = member.lease_granted(lease, key_call_deadline);
         if (!std::holds_alternative<Span>(answer)) return call_failure(answer);

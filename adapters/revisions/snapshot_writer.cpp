@@ -67,10 +67,10 @@ void SnapshotWriter::compact(Revision at) {
 }
 
 Result<void> SnapshotWriter::finish() {
-    if (auto written = write_rest(); !written) return written;
+    QUORATE_TRY(write_rest());
     std::error_code error;
     const std::uint64_t size = fs::file_size(work_, error);
-    if (auto sealed = write_trailer(work_, size); !sealed) return sealed;
+    QUORATE_TRY(write_trailer(work_, size));
     return put_in_place();
 }
 

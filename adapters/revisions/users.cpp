@@ -103,9 +103,8 @@ Users after_step(Users users, AuthStep step) {
 
 Result<void> take_auth_step(const std::filesystem::path& snapshot, AuthStep step) {
     if (step == AuthStep::keep) return {};
-    const auto before = read_users(snapshot);
-    if (!before) return tl::unexpected(before.error());
-    const Users users = after_step(*before, step);
+    const auto before = QUORATE_TRY(read_users(snapshot));
+    const Users users = after_step(before, step);
     SnapshotWriter writer(snapshot);
     auto walked = disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")

@@ -5,11 +5,11 @@
 #include <system_error>
 #include <variant>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/backup_choice.hpp"
 

@@ -4,11 +4,11 @@
 
 #include <string>
 
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/paths.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/revisions/tail.hpp"
 #include "adapters/seed/private_etcd.hpp"
 
 namespace quorate::agent {

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/result.hpp"
-#include "adapters/revisions/snapshot.hpp"
 #include "core/base/ids.hpp"
 
 namespace quorate::agent {

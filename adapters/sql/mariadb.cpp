@@ -98,8 +98,7 @@ class MariaDb final : public Connection {
     explicit MariaDb(std::string address) : address_(std::move(address)) {}
 
     Result<void> open(const std::string& password) {
-        const auto address = parse(address_);
-        if (!address) return tl::unexpected(address.error());
+        const auto address = QUORATE_TRY(parse(address_));
         const unsigned connect_s = 10;
         const unsigned answer_s = 60;
         MYSQL* connection = mysql_init(nullptr);
@@ -110,19 +109,19 @@ class MariaDb final : public Connection {
         mysql_options(connection, MYSQL_SET_CHARSET_NAME, "binary");
         // Else "localhost" is a socket.
         const unsigned tcp = MYSQL_PROTOCOL_TCP;
-        if (address->socket.empty()) mysql_options(connection, MYSQL_OPT_PROTOCOL, &tcp);
+        if (address.socket.empty()) mysql_options(connection, MYSQL_OPT_PROTOCOL, &tcp);
         const my_bool yes = 1;
-        if (address->tls == "true" || address->tls == "skip-verify")
+        if (address.tls == "true" || address.tls == "skip-verify")
             mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &yes);
-        if (address->tls == "true")
+        if (address.tls == "true")
             mysql_options(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &yes);
         const char* from_environment = std::getenv("MYSQL_PWD");
         const auto or_null = [](const std::string& text) {
             return text.empty() ? nullptr : text.c_str();
         };
-        if (mysql_real_connect(connection, or_null(address->host), or_null(address->user),
+        if (mysql_real_connect(connection, or_null(address.host), or_null(address.user),
                                password.empty() ? from_environment : password.c_str(),
-                               address->database.c_str(), address->port, or_null(address->socket),
+                               address.database.c_str(), address.port, or_null(address.socket),
                                0) == nullptr) {
             const bool denied = mysql_errno(connection) == 1045;  // ER_ACCESS_DENIED_ERROR
             return unavailable(mysql_error(connection) +
@@ -131,13 +130,11 @@ class MariaDb final : public Connection {
                                                       : ""),
                                address_);
         }
-        if (auto set = run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"); !set)
-            return set;
+        QUORATE_TRY(run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
         // MySQL 8 would give an id that is up to a day old. MariaDB skips that comment.
-        if (auto set = run("SET /*!80000 SESSION information_schema_stats_expiry = 0, */ SESSION "
-                           "lock_wait_timeout = 10, SESSION net_write_timeout = 600");
-            !set)
-            return set;
+        QUORATE_TRY(
+            run("SET /*!80000 SESSION information_schema_stats_expiry = 0, */ SESSION "
+                "lock_wait_timeout = 10, SESSION net_write_timeout = 600"));
         // There is no such table, so this always fails. But both servers check the binary log
         // first, which shows before the copy whether `close` is forbidden.
         const auto probed =
@@ -171,9 +168,9 @@ class MariaDb final : public Connection {
     // keys reads for ten seconds; an API server repeats one that was cancelled.
     Result<void> lock_for_triggers() override {
         constexpr int tries_max = 30;
-        if (auto set = run("SET SESSION lock_wait_timeout = 1"); !set) return set;
+        QUORATE_TRY(run("SET SESSION lock_wait_timeout = 1"));
         for (int tries = 1;; ++tries) {
-            if (auto cancelled = cancel_reads_of_kine(); !cancelled) return cancelled;
+            QUORATE_TRY(cancel_reads_of_kine());
             auto locked = run("LOCK TABLES kine WRITE");
             if (locked) return run("SET SESSION lock_wait_timeout = 10");
             if (mysql_errno(connection_.get()) != lock_timeout || tries == tries_max) return locked;
@@ -230,7 +227,7 @@ class MariaDb final : public Connection {
 Result<std::unique_ptr<Connection>> open_mariadb(const std::string& address,
                                                  const std::string& password) {
     auto database = std::make_unique<MariaDb>(address);
-    if (auto opened = database->open(password); !opened) return tl::unexpected(opened.error());
+    QUORATE_TRY(database->open(password));
     return database;
 }
 

@@ -191,7 +191,7 @@ class Postgres final : public Connection {
 Result<std::unique_ptr<Connection>> open_postgres(const std::string& address,
                                                   const std::string& password) {
     auto database = std::make_unique<Postgres>(address);
-    if (auto opened = database->open(password); !opened) return tl::unexpected(opened.error());
+    QUORATE_TRY(database->open(password));
     return database;
 }
 

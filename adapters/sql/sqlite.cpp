@@ -137,7 +137,7 @@ class Sqlite final : public Connection {
 
 Result<std::unique_ptr<Connection>> open_sqlite(const fs::path& file, Access access) {
     auto database = std::make_unique<Sqlite>(file);
-    if (auto opened = database->open(access); !opened) return tl::unexpected(opened.error());
+    QUORATE_TRY(database->open(access));
     return database;
 }
 

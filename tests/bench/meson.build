@@ -14,6 +14,6 @@ if benchmark.found()
   alias_target('bench', core_bench, fleet_bench, replay_bench, sim_bench)
 endif
 if get_option('product')
-  executable('migration_client', 'migration_client.cpp', include_directories: root, link_with: adapters_revisions,
+  executable('migration_client', 'migration_client.cpp', include_directories: root, link_with: [adapters_backup, adapters_import],
     build_by_default: false)
 endif

@@ -20,7 +20,7 @@
 #include <thread>
 
 #include "adapters/etcd/client.hpp"
-#include "adapters/revisions/kine_log.hpp"
+#include "adapters/revisions/import/kine_log.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace {

@@ -3,9 +3,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/spool.hpp"
+#include "adapters/backup/tail_writer.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/spool.hpp"
-#include "adapters/revisions/tail_writer.hpp"
 #include "tests/e2e/support/cluster.hpp"
 
 namespace quorate::e2e {

@@ -9,12 +9,12 @@
 #include <random>
 #include <thread>
 
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/record.hpp"
-#include "adapters/revisions/spool.hpp"
 #include "tests/e2e/support/cluster.hpp"
 
 namespace quorate::e2e {

@@ -104,7 +104,7 @@ foreach release : ['3.4', '3.5', '3.6', '3.7']
 endforeach
 
 backup_run_tests = executable('backup_run', 'backup_run_test.cpp',
-  include_directories: root, link_with: [e2e_support, adapters_revisions],
+  include_directories: root, link_with: [e2e_support, adapters_backup, adapters_import],
   dependencies: [gtest_main_optimized, json, threads])
 test('e2e-backup-run', backup_run_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
   env: {'QUORATE_E2E_ETCD': '3.4', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 600)

@@ -6,11 +6,11 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "tests/e2e/support/cluster.hpp"
 
 namespace quorate::e2e {

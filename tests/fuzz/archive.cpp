@@ -1,5 +1,5 @@
 // Backups of other tools. What is refused leaves no file.
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/import/archive.hpp"
 #include "tests/fuzz/file.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {

@@ -4,11 +4,11 @@
 #include <memory>
 #include <string>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/object_store/packing.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace {
 

@@ -1,8 +1,8 @@
 # Every reader of foreign bytes as a program of libFuzzer. `tools/fuzz` builds and runs them.
 fuzzer = ['-fsanitize=fuzzer']
 foreach name, libraries : {
-  'archive': [adapters_revisions],
-  'backup': [adapters_revisions],
+  'archive': [adapters_import],
+  'backup': [adapters_backup],
   'cluster_record': [core_wire],
   'config': [adapters_vcluster],
   'database': [adapters_disk],

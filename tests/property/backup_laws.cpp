@@ -13,14 +13,14 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/packed.hpp"
+#include "adapters/backup/spool.hpp"
+#include "adapters/backup/tail.hpp"
+#include "adapters/backup/tail_writer.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/packed.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
-#include "adapters/revisions/spool.hpp"
-#include "adapters/revisions/tail.hpp"
-#include "adapters/revisions/tail_writer.hpp"
 #include "tests/property/law.hpp"
 #include "tests/support/memory_store.hpp"
 #include "tests/support/temp_dir.hpp"

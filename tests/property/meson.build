@@ -84,7 +84,7 @@ test('reader_laws', executable('reader_laws', 'main.cpp', 'reader_laws.cpp',
 # Each case writes a database and compresses it.
 if get_option('product')
   test('backup_laws', executable('backup_laws', 'main.cpp', 'backup_laws.cpp',
-    include_directories: root, override_options: together, link_with: adapters_revisions,
+    include_directories: root, override_options: together, link_with: adapters_backup,
     dependencies: [gtest, rapidcheck, json]),
     env: {'QUORATE_LAW_CASES': '5000'}, suite: 'property', timeout: 300)
 endif

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <thread>
 
+#include "adapters/backup/deletion.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/deletion.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/exit.hpp"
 

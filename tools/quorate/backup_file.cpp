@@ -6,7 +6,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "tools/quorate/remote/member.hpp"
 

@@ -1,5 +1,5 @@
-// A backup that is a file (adapters/revisions/archive.hpp) as the source of a restore. If it is the
-// database of a member, etcd replays the log that belongs to it.
+// A backup that is a file (adapters/revisions/import/archive.hpp) as the source of a restore. If it
+// is the database of a member, etcd replays the log that belongs to it.
 #pragma once
 
 #include <filesystem>

@@ -7,6 +7,7 @@
 #include <iostream>
 #include <utility>
 
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
@@ -18,7 +19,6 @@
 #include "adapters/places/pod/backup_secrets.hpp"
 #include "adapters/places/pod/client_secret.hpp"
 #include "adapters/process/init.hpp"
-#include "adapters/revisions/snapshot.hpp"
 #include "tools/cli/own_program.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_setup.hpp"

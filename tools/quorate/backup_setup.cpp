@@ -6,11 +6,11 @@
 #include <sstream>
 #include <utility>
 
+#include "adapters/backup/schedule.hpp"
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/object_store/check.hpp"
 #include "adapters/object_store/program_filter.hpp"
-#include "adapters/revisions/schedule.hpp"
-#include "adapters/revisions/snapshot.hpp"
 #include "tools/quorate/drill.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/prune.hpp"

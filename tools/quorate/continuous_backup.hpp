@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "adapters/revisions/retention.hpp"
-#include "adapters/revisions/schedule.hpp"
-#include "adapters/revisions/spool.hpp"
-#include "adapters/revisions/tail_writer.hpp"
+#include "adapters/backup/retention.hpp"
+#include "adapters/backup/schedule.hpp"
+#include "adapters/backup/spool.hpp"
+#include "adapters/backup/tail_writer.hpp"
 #include "core/engine/backup_run.hpp"
 #include "tools/quorate/drill.hpp"
 #include "tools/quorate/print/follow_report.hpp"

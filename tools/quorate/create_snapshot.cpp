@@ -3,9 +3,9 @@
 #include <iomanip>
 #include <iostream>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"

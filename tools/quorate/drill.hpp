@@ -8,11 +8,11 @@
 #include <optional>
 #include <string>
 
+#include "adapters/backup/schedule.hpp"
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/process/child.hpp"
-#include "adapters/revisions/schedule.hpp"
-#include "adapters/revisions/snapshot.hpp"
 #include "core/model/backup_run.hpp"
 
 namespace quorate::cli {

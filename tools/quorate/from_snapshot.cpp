@@ -4,6 +4,10 @@
 #include <sstream>
 #include <system_error>
 
+#include "adapters/backup/candidates.hpp"
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
@@ -12,12 +16,8 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/places/machine/store.hpp"
-#include "adapters/revisions/archive.hpp"
-#include "adapters/revisions/candidates.hpp"
-#include "adapters/revisions/deltas.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/snapshot.hpp"
-#include "adapters/revisions/spool.hpp"
+#include "adapters/revisions/import/archive.hpp"
+#include "adapters/revisions/import/deltas.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"

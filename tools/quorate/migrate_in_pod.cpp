@@ -7,7 +7,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/survey.hpp"
-#include "adapters/revisions/kine.hpp"
+#include "adapters/revisions/import/kine.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"

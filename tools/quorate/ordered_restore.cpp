@@ -5,13 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/manifest.hpp"
+#include "adapters/revisions/import/archive.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"

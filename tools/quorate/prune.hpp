@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/revisions/retention.hpp"
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/backup/retention.hpp"
+#include "adapters/backup/snapshot.hpp"
 
 namespace quorate::cli {
 

@@ -3,9 +3,9 @@
 #include <nlohmann/json.hpp>
 #include <system_error>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {

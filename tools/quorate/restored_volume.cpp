@@ -4,13 +4,13 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/full_disk.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/users.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/base/limits.hpp"

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/disk/volume.hpp"
-#include "adapters/revisions/tail.hpp"
 #include "core/model/policy.hpp"
 #include "core/rules/authentication.hpp"
 #include "core/rules/losses.hpp"

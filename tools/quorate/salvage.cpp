@@ -8,13 +8,13 @@
 #include <future>
 #include <iostream>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/file_lock.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "core/rules/backup_choice.hpp"
 #include "tools/cli/duration.hpp"

@@ -1,6 +1,6 @@
 // Backups as other tools write them, made from a snapshot of real etcd by the tools that people
 // have: what comes out is that snapshot.
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/import/archive.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Backups of etcd-backup-restore, written here as it writes them, from a real etcd.
-#include "adapters/revisions/deltas.hpp"
+#include "adapters/revisions/import/deltas.hpp"
 
 #include <gtest/gtest.h>
 

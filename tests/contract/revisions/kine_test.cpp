@@ -1,5 +1,5 @@
 // The database of a real kine becomes a snapshot of etcd with the same keys and revisions.
-#include "adapters/revisions/kine.hpp"
+#include "adapters/revisions/import/kine.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -9,8 +9,8 @@
 
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/proto_reader.hpp"
-#include "adapters/revisions/archive.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/record.hpp"
 #include "tests/support/kine.hpp"
 #include "tests/support/temp_dir.hpp"

@@ -1,5 +1,5 @@
 // A real kine serves what was in an etcd.
-#include "adapters/revisions/kine_writer.hpp"
+#include "adapters/revisions/import/kine_writer.hpp"
 
 #include <gtest/gtest.h>
 

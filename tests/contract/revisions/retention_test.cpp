@@ -1,5 +1,5 @@
 // The rules of a retention as a person writes them.
-#include "adapters/revisions/retention.hpp"
+#include "adapters/backup/retention.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <map>
 
+#include "adapters/backup/spool.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/spool.hpp"
 #include "tests/support/environment.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/free_port.hpp"

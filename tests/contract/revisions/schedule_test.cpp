@@ -1,6 +1,6 @@
 // When a schedule comes next. The times around a change of clocks are what robfig/cron gives, by
 // which Kubernetes starts its CronJobs.
-#include "adapters/revisions/schedule.hpp"
+#include "adapters/backup/schedule.hpp"
 
 #include <gtest/gtest.h>
 

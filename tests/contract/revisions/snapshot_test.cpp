@@ -1,12 +1,12 @@
 // Manifests and the store they lie in: nothing is listed before it is whole, nothing is replaced,
 // and a damaged manifest does not hide the others.
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/backup/snapshot.hpp"
 
 #include <gtest/gtest.h>
 
 #include <fstream>
 
-#include "adapters/revisions/manifest.hpp"
+#include "adapters/backup/manifest.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::revisions {

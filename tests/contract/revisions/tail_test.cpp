@@ -1,6 +1,6 @@
 // A snapshot and the changes after it are the store itself, at every revision between: etcd's own
 // hash is the judge. QUORATE_ETCD names another release.
-#include "adapters/revisions/tail.hpp"
+#include "adapters/backup/tail.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,15 +10,15 @@
 #include <map>
 #include <random>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/spool.hpp"
+#include "adapters/backup/tail_writer.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/object_store/packing.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/spool.hpp"
-#include "adapters/revisions/tail_writer.hpp"
 #include "tests/contract/revisions/objects.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/text_of.hpp"

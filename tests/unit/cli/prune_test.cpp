@@ -4,10 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "tests/support/memory_store.hpp"
 
 namespace quorate::cli {

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iostream>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
@@ -13,7 +14,6 @@
 #include "adapters/config/settings.hpp"
 #include "adapters/object_store/packing.hpp"
 #include "adapters/places/pod/store.hpp"
-#include "adapters/revisions/manifest.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/await_backup.hpp"
 #include "tools/quorate/from_snapshot.hpp"

@@ -10,7 +10,7 @@
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/import/archive.hpp"
 #include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"

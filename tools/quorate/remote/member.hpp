@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/v2_keys.hpp"
 #include "adapters/places/machine/layout.hpp"
-#include "adapters/revisions/snapshot.hpp"
 #include "core/rules/losses.hpp"
 
 namespace quorate::cli {

@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/backup/schedule.hpp"
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "adapters/places/machine/file_lock.hpp"
-#include "adapters/revisions/schedule.hpp"
-#include "adapters/revisions/spool.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/continuous_backup.hpp"
 #include "tools/quorate/create_snapshot.hpp"

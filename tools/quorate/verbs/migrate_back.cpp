@@ -6,7 +6,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/kine_writer.hpp"
+#include "adapters/revisions/import/kine_writer.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"

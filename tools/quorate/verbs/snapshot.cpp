@@ -5,15 +5,15 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/object_store/check.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/snapshot.hpp"
-#include "adapters/revisions/tail.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/seed/verify_snapshot.hpp"
 #include "core/rules/etcd_versions.hpp"

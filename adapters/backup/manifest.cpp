@@ -1,4 +1,4 @@
-#include "adapters/revisions/manifest.hpp"
+#include "adapters/backup/manifest.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -151,9 +151,8 @@ std::string to_json(const Manifest& manifest) {
 Result<void> sign(Manifest& manifest, const pki::SigningKey& key) {
     if (key.pem.empty()) return {};
     manifest.signer = key.public_key;
-    const auto signature = pki::sign(key, signed_part_of(json_of(manifest)));
-    if (!signature) return tl::unexpected(signature.error());
-    manifest.signature = to_base64(*signature);
+    const auto signature = QUORATE_TRY(pki::sign(key, signed_part_of(json_of(manifest))));
+    manifest.signature = to_base64(signature);
     return {};
 }
 

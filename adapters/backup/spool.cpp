@@ -1,4 +1,4 @@
-#include "adapters/revisions/spool.hpp"
+#include "adapters/backup/spool.hpp"
 
 #include <algorithm>
 #include <map>
@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -28,9 +28,8 @@ Result<bool> has(store::ObjectStore& store, const std::string& name) {
     const auto read = store.read(name, ignore);
     if (read) return true;
     if (read.error().kind != FailureKind::refused) return tl::unexpected(read.error());
-    const auto all = store.objects();
-    if (!all) return tl::unexpected(all.error());
-    return std::any_of(all->begin(), all->end(), [&](const auto& one) { return one.name == name; });
+    const auto all = QUORATE_TRY(store.objects());
+    return std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.name == name; });
 }
 
 Result<std::uint64_t> copy(store::ObjectStore& from, const std::string& name,
@@ -135,8 +134,8 @@ void Spool::tidy() const {
 }
 
 Result<std::unique_ptr<store::ObjectStore>> Spool::open() const {
-    if (auto made = make_directory(pieces_); !made) return tl::unexpected(made.error());
-    if (auto room = check_room(pieces_, limits_.left); !room) return tl::unexpected(room.error());
+    QUORATE_TRY(make_directory(pieces_));
+    QUORATE_TRY(check_room(pieces_, limits_.left));
     if (size() >= limits_.size) return unavailable("is full", pieces_);
     return store::open_store(pieces_);
 }
@@ -149,10 +148,9 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
     if (!snapshot.empty()) all[snapshot];  // also without pieces
     Sent sent;
     for (const auto& [base, pieces] : all) {
-        const auto there = has(to, manifest_object(base));
-        if (!there) return tl::unexpected(there.error());
-        if (base == snapshot) sent.lacks_snapshot = !*there;
-        if (!*there) {
+        const auto there = QUORATE_TRY(has(to, manifest_object(base)));
+        if (base == snapshot) sent.lacks_snapshot = !there;
+        if (!there) {
             // Perhaps its disk is not mounted.
             const bool is_kept = !is_older(base, clock::wall() - patience);
             for (const Piece& piece : pieces)
@@ -173,9 +171,8 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
                 static_cast<void>(move_durably(file, file.string() + ".damaged").has_value());
                 continue;
             }
-            const auto size = copy(**files, piece.object, to);
-            if (!size) return tl::unexpected(size.error());
-            sent.size += *size;
+            const auto size = QUORATE_TRY(copy(**files, piece.object, to));
+            sent.size += size;
             if (auto removed = (*files)->remove(piece.object); !removed)
                 sent.left.push_back(removed.error());
         }

@@ -1,4 +1,4 @@
-#include "adapters/revisions/schedule.hpp"
+#include "adapters/backup/schedule.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -143,8 +143,7 @@ Result<Schedule> parse_schedule(std::string_view text) {
             "weekday)",
             "\"" + std::string(text) + "\"");
     for (std::size_t i = 0; i < words.size(); ++i)
-        if (auto done = set(schedule, fields[i], words[i]); !done)
-            return tl::unexpected(done.error());
+        QUORATE_TRY(set(schedule, fields[i], words[i]));
     schedule.is_either_day = !is_any(words[2]) && !is_any(words[4]);
     if (!ever_comes(schedule))
         return refused("never matches any date", "\"" + std::string(text) + "\"");

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/backup/snapshot.hpp"
 
 namespace quorate::revisions {
 
@@ -24,12 +24,7 @@ std::string to_json(const std::vector<Fork>& ancestry);
 // Empty: the text is damaged. An ancestry is not worth a failed restore.
 std::vector<Fork> parse_ancestry(const std::string& text);
 
-// The ancestry lies in the database itself, so that it reaches every member with the data and is in
-// every snapshot. etcd copies a bucket that it does not know, and does not hash it.
-inline constexpr std::string_view ancestry_bucket = "quorate";
-inline constexpr std::string_view ancestry_key = "ancestry";
-
-// The value of that record for the timeline with this lineage and epoch.
+// The value of the record `ancestry_key` for the timeline with this lineage and epoch.
 std::string ancestry_record(const Lineage& lineage, Epoch epoch, const std::vector<Fork>& ancestry);
 // Empty: the record is damaged, or is of another timeline because another tool moved the data.
 std::vector<Fork> ancestry_in(const std::string& record, const Lineage& lineage, Epoch epoch);

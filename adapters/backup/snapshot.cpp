@@ -1,10 +1,13 @@
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/backup/snapshot.hpp"
 
 #include <algorithm>
 #include <charconv>
 #include <memory>
 #include <utility>
 
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/packed.hpp"
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
@@ -13,9 +16,6 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
-#include "adapters/revisions/manifest.hpp"
-#include "adapters/revisions/packed.hpp"
-#include "adapters/revisions/tail.hpp"
 #include "core/rules/backup_choice.hpp"
 
 namespace quorate::revisions {
@@ -65,23 +65,20 @@ Result<std::optional<Proof>> prove(etcd::Client& member, const LogHash& log, con
 
 // The file with zeros in place of free pages, which hold what was deleted, and a new trailer.
 Result<void> read_cleaned(const fs::path& db, const store::Sink& to) {
-    const auto pages = disk::walk_db(db, [](const disk::DbRecord&) {});
-    if (!pages) return tl::unexpected(pages.error());
-    auto file = disk::File::open(db);
-    if (!file) return tl::unexpected(file.error());
+    const auto pages = QUORATE_TRY(disk::walk_db(db, [](const disk::DbRecord&) {}));
+    auto file = QUORATE_TRY(disk::File::open(db));
     Sha256 hash;
-    std::string page(pages->size, '\0');
-    const std::uint64_t end = file->size() - etcd::snapshot_trailer_size;
+    std::string page(pages.size, '\0');
+    const std::uint64_t end = file.size() - etcd::snapshot_trailer_size;
     for (std::uint64_t at = 0; at < end; at += page.size()) {
         const std::uint64_t id = at / page.size();
         const std::size_t size = std::min<std::uint64_t>(page.size(), end - at);
         std::fill(page.begin(), page.end(), '\0');
-        if (id < pages->used.size() && pages->used[id])
-            if (auto got = file->read_at(at, std::span(page).first(size)); !got)
-                return tl::unexpected(got.error());
+        if (id < pages.used.size() && pages.used[id])
+            QUORATE_TRY(file.read_at(at, std::span(page).first(size)));
         const std::string_view bytes = std::string_view(page).substr(0, size);
         hash.add(bytes);
-        if (auto taken = to(bytes); !taken) return taken;
+        QUORATE_TRY(to(bytes));
     }
     return to(hash.finish());
 }
@@ -92,10 +89,9 @@ std::string data_object(const Manifest& manifest) {
 
 Result<void> put_small(store::ObjectStore& store, const std::string& name,
                        const std::string& text) {
-    auto upload = store.create(name);
-    if (!upload) return tl::unexpected(upload.error());
-    auto written = (*upload)->write(text);
-    return written ? (*upload)->finish() : written;
+    auto upload = QUORATE_TRY(store.create(name));
+    auto written = upload->write(text);
+    return written ? upload->finish() : written;
 }
 
 // Data without a manifest would keep a full disk full.
@@ -189,21 +185,17 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
     manifest.db_size = fs::file_size(db, error) - etcd::snapshot_trailer_size;
     if (error) return failed("read", error.value(), db);
     manifest.encrypted = !protection.recipients.empty();
-    const auto content = read_content(db);
-    if (!content) return tl::unexpected(content.error());
-    manifest.content = *content;
+    const auto content = QUORATE_TRY(read_content(db));
+    manifest.content = content;
     const BackupOwner owner = owner_of(manifest.origin, protection.signing_key.public_key);
     manifest.name = utc_stamp_ms(manifest.taken_at) + "-r" +
-                    std::to_string(content->revision.value) + "-" + timeline_tag(owner.timeline);
-    manifest.ancestry =
-        completed(ancestry_in(content->ancestry, owner.lineage, owner.epoch), owner);
-    manifest.behind = later_state_of(before, owner, content->revision);
-    auto log = read_log_hash(db);
-    if (!log) return tl::unexpected(log.error());
+                    std::to_string(content.revision.value) + "-" + timeline_tag(owner.timeline);
+    manifest.ancestry = completed(ancestry_in(content.ancestry, owner.lineage, owner.epoch), owner);
+    manifest.behind = later_state_of(before, owner, content.revision);
+    auto log = QUORATE_TRY(read_log_hash(db));
     if (member != nullptr) {
-        const auto proof = prove(*member, *log, *content, manifest.origin.member);
-        if (!proof) return tl::unexpected(proof.error());
-        manifest.proof = *proof;
+        const auto proof = QUORATE_TRY(prove(*member, log, content, manifest.origin.member));
+        manifest.proof = proof;
     }
 
     const auto stored = put_packed(store, data_object(manifest), protection.recipients,
@@ -217,7 +209,7 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
         remove_unfinished(store, manifest);
         return tl::unexpected(written.error());
     }
-    return NewSnapshot{std::move(manifest), std::move(*log)};
+    return NewSnapshot{std::move(manifest), std::move(log)};
 }
 
 }  // namespace
@@ -225,8 +217,7 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const fs::path& workplace,
                                   const Protection& protection) {
-    const auto before = survey(store, protection);
-    if (!before) return tl::unexpected(before.error());
+    const auto before = QUORATE_TRY(survey(store, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;
@@ -240,17 +231,16 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
     const auto saved = member.snapshot(raw.path(), transfer_deadline);
     if (!std::holds_alternative<Bytes>(saved))
         return tl::unexpected(failure_of(saved, origin.member));
-    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, *before);
+    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before);
 }
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,
                                   store::ObjectStore& store, const Protection& protection) {
-    const auto before = survey(store, protection);
-    if (!before) return tl::unexpected(before.error());
+    const auto before = QUORATE_TRY(survey(store, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;
-    return put_snapshot(db, nullptr, std::move(manifest), store, protection, *before);
+    return put_snapshot(db, nullptr, std::move(manifest), store, protection, before);
 }
 
 BackupOwner owner_of(const Origin& origin, const std::string& signer) {
@@ -299,10 +289,9 @@ std::vector<StoredBackup> stored_backups(const Listed& listed) {
 }
 
 Result<Listed> list_snapshots(store::ObjectStore& store) {
-    auto objects = store.objects();
-    if (!objects) return tl::unexpected(objects.error());
+    auto objects = QUORATE_TRY(store.objects());
     Listed listed;
-    listed.objects = std::move(*objects);
+    listed.objects = std::move(objects);
     for (const store::Object& object : listed.objects) {
         const std::string& name = object.name;
         if (is_unfinished(name, listed.objects)) listed.unfinished.push_back(name);
@@ -330,14 +319,13 @@ bool is_older(const std::string& object, Instant wall) { return object < utc_sta
 
 Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot, const fs::path& to,
                             const fs::path& private_key) {
-    auto file = FileWriter::create(to, to.string() + ".part");
-    if (!file) return tl::unexpected(file.error());
+    auto file = QUORATE_TRY(FileWriter::create(to, to.string() + ".part"));
     const Packed packed{data_object(snapshot), snapshot.encrypted, snapshot.sha256,
                         snapshot.db_size + etcd::snapshot_trailer_size, snapshot.size};
     auto read = read_packed(store, packed, private_key,
-                            [&](std::string_view bytes) { return (*file)->write(bytes); });
+                            [&](std::string_view bytes) { return file->write(bytes); });
     if (!read) return read;
-    return (*file)->finish_unsynced();
+    return file->finish_unsynced();
 }
 
 std::span<const store::Object> objects_of(const std::string& snapshot,
@@ -391,10 +379,10 @@ std::optional<Revision> users_changed_at(const std::vector<store::Object>& objec
 Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store::Object>& objects,
                              const std::string& name) {
     // The manifest first: without it there is no snapshot.
-    if (auto gone = store.remove(manifest_object(name)); !gone) return gone;
+    QUORATE_TRY(store.remove(manifest_object(name)));
     for (const store::Object& object : objects_of(name, objects))
         if (object.name != manifest_object(name) && belongs_to(object.name, name))
-            if (auto gone = store.remove(object.name); !gone) return gone;
+            QUORATE_TRY(store.remove(object.name));
     return {};
 }
 

@@ -1,4 +1,4 @@
-#include "adapters/revisions/kine.hpp"
+#include "adapters/revisions/import/kine.hpp"
 
 #include <algorithm>
 #include <future>
@@ -36,12 +36,12 @@ Result<void> check_size(sql::Connection& database, const fs::path& file, const f
     });
     if (!listed) return listed;
     if (is_computed) return refused("its table kine has a computed column", file);
-    const auto size = database.number("SELECT sum(length(name)) + total(length(value)) FROM kine");
-    if (!size) return tl::unexpected(size.error());
-    if (static_cast<std::uint64_t>(*size) > size_max.value)
+    const auto size =
+        QUORATE_TRY(database.number("SELECT sum(length(name)) + total(length(value)) FROM kine"));
+    if (static_cast<std::uint64_t>(size) > size_max.value)
         return refused("its rows have more than " + std::to_string(size_max.value >> 20) + " MiB",
                        file);
-    return check_room(to, static_cast<std::uint64_t>(*size));
+    return check_room(to, static_cast<std::uint64_t>(size));
 }
 
 // Writes one batch of changes on another thread while the next one is read.
@@ -86,14 +86,13 @@ class BatchWriter {
 // All is read at one moment, also while kine writes.
 Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs::path& to,
                        Bytes size_max) {
-    if (auto begun = database.run(database.dialect().begin); !begun) return begun;
-    if (auto whole = check_whole(database, file); !whole) return whole;
-    if (auto fits = check_size(database, file, to, size_max); !fits) return fits;
-    const auto newest = database.number(database.dialect().newest_id);
-    if (!newest) return tl::unexpected(newest.error());
+    QUORATE_TRY(database.run(database.dialect().begin));
+    QUORATE_TRY(check_whole(database, file));
+    QUORATE_TRY(check_size(database, file, to, size_max));
+    const auto newest = QUORATE_TRY(database.number(database.dialect().newest_id));
     SnapshotWriter writer(to, disk::Sync::follows);
     KineCopy copy(writer);
-    if (auto read = copy.add_rows(database, Revision{*newest}); !read) return read;
+    QUORATE_TRY(copy.add_rows(database, Revision{newest}));
     std::move(copy).end();
     return writer.finish();
 }
@@ -101,13 +100,12 @@ Result<void> read_rows(sql::Connection& database, const fs::path& file, const fs
 }  // namespace
 
 Result<void> KineCopy::add_rows(sql::Connection& database, Revision newest) {
-    const auto compacted = compacted_by_kine(database);
-    if (!compacted) return tl::unexpected(compacted.error());
+    const auto compacted = QUORATE_TRY(compacted_by_kine(database));
     // A key that was deleted and compacted since the last pass has left no row.
-    if (reached_ != Revision{} && *compacted > reached_) return {};
+    if (reached_ != Revision{} && compacted > reached_) return {};
     if (reached_ == Revision{}) {
         log_.reserve(newest);
-        if (*compacted != Revision{}) writer_.compact(*compacted);
+        if (compacted != Revision{}) writer_.compact(compacted);
     }
     BatchWriter batches(writer_);
     auto read = database.run(kine_rows(reached_, newest), [&](const sql::Row& row) {
@@ -128,9 +126,8 @@ KineLog KineCopy::end() && {
 }
 
 Result<void> read_kine(const fs::path& file, const fs::path& to, Bytes size_max) {
-    auto database = sql::open_sqlite(file, sql::Access::read);
-    if (!database) return tl::unexpected(database.error());
-    auto read = read_rows(**database, file, to, size_max);
+    auto database = QUORATE_TRY(sql::open_sqlite(file, sql::Access::read));
+    auto read = read_rows(*database, file, to, size_max);
     if (!read && read.error().where == file)
         return refused("cannot be read as a kine database: " + read.error().what, file);
     return read;

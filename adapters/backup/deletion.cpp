@@ -1,4 +1,4 @@
-#include "adapters/revisions/deletion.hpp"
+#include "adapters/backup/deletion.hpp"
 
 #include <algorithm>
 #include <map>
@@ -61,9 +61,8 @@ struct DeletionSearch {
     Result<void> run(const KeySelection& wanted) {
         histories.clear();
         for (const Point& stretch : newest_first) {
-            auto history = read(stretch, wanted);
-            if (!history) return tl::unexpected(history.error());
-            histories.insert(histories.begin(), std::move(*history));
+            auto history = QUORATE_TRY(read(stretch, wanted));
+            histories.insert(histories.begin(), std::move(history));
             runs = deletion_runs(histories);
             if (!runs.empty() && !runs.front().may_begin_earlier) break;
         }
@@ -74,8 +73,7 @@ struct DeletionSearch {
         const Manifest& snapshot = stretch.snapshot;
         KeyHistory history{{}, {}, snapshot.taken_at, stretch.revision};
         const Scratch db(scratch_path(workplace, "deletion"));
-        if (auto got = fetch_snapshot(store, snapshot, db.path(), private_key); !got)
-            return tl::unexpected(got.error());
+        QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
         std::map<std::string, KeyVersion> newest;
         const auto walked = disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
             if (record.bucket != "key" || !selects(wanted, user_key(record.value))) return;
@@ -94,8 +92,7 @@ struct DeletionSearch {
                         key_version(key_of(change), change.record, piece.complete_at));
             };
             LeaseTimes ignored;
-            if (auto got = read_piece(store, piece, private_key, see, ignored); !got)
-                return tl::unexpected(got.error());
+            QUORATE_TRY(read_piece(store, piece, private_key, see, ignored));
             reached = piece.last;  // the next piece may repeat some of these revisions
         }
         return history;
@@ -192,7 +189,7 @@ Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
     DeletionSearch search{store, past, private_key,
                           workplace.empty() ? fs::temp_directory_path() : workplace};
     for (const KeySelection& wanted : deleted_keys(moment)) {
-        if (auto done = search.run(wanted); !done) return tl::unexpected(done.error());
+        QUORATE_TRY(search.run(wanted));
         if (!search.runs.empty()) return point_before_last_run(wanted, search);
         if (search.has_seen(KeyState::terminating))
             return refused("has no state from before the deletion of " + name_of_keys(wanted) +

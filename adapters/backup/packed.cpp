@@ -1,4 +1,4 @@
-#include "adapters/revisions/packed.hpp"
+#include "adapters/backup/packed.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -59,10 +59,9 @@ Result<void> pack_and_encrypt(const Give& give, const std::vector<std::string>& 
     std::vector<std::string> command{"age", "--encrypt"};
     for (const std::string& key : public_keys)
         command.insert(command.end(), {"--recipient", key});
-    auto age = store::ProgramFilter::start(command, to);
-    if (!age) return tl::unexpected(age.error());
-    auto packed = pack(give, [&](std::string_view bytes) { return (*age)->write(bytes); });
-    return packed ? (*age)->finish() : packed;
+    auto age = QUORATE_TRY(store::ProgramFilter::start(command, to));
+    auto packed = pack(give, [&](std::string_view bytes) { return age->write(bytes); });
+    return packed ? age->finish() : packed;
 }
 
 }  // namespace
@@ -70,27 +69,25 @@ Result<void> pack_and_encrypt(const Give& give, const std::vector<std::string>& 
 Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
                           const std::vector<std::string>& public_keys, const Give& give,
                           const pki::SigningKey& key) {
-    auto upload = store.create(name);
-    if (!upload) return tl::unexpected(upload.error());
+    auto upload = QUORATE_TRY(store.create(name));
     Sha256 hash;
     Stored stored;
     const store::Sink sink = [&](std::string_view bytes) {
         hash.add(bytes);
         stored.size += bytes.size();
-        return (*upload)->write(bytes);
+        return upload->write(bytes);
     };
     const auto put =
         public_keys.empty() ? pack(give, sink) : pack_and_encrypt(give, public_keys, sink);
     if (!put) return tl::unexpected(put.error());
     stored.sha256 = hex_of(hash.finish());
     if (!key.pem.empty()) {
-        const auto signature = pki::sign(key, signed_part_of(name, stored.sha256));
-        if (!signature) return tl::unexpected(signature.error());
-        const std::string frame = std::string(signature_frame) + *signature;
-        if (auto added = (*upload)->write(frame); !added) return tl::unexpected(added.error());
+        const auto signature = QUORATE_TRY(pki::sign(key, signed_part_of(name, stored.sha256)));
+        const std::string frame = std::string(signature_frame) + signature;
+        QUORATE_TRY(upload->write(frame));
         stored.size += frame.size();
     }
-    if (auto finished = (*upload)->finish(); !finished) return tl::unexpected(finished.error());
+    QUORATE_TRY(upload->finish());
     return stored;
 }
 
@@ -109,10 +106,9 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     const store::Sink unpack = [&](std::string_view bytes) { return unpacker.write(bytes); };
     std::unique_ptr<store::ProgramFilter> age;
     if (packed.encrypted) {
-        auto started = store::ProgramFilter::start(
-            {"age", "--decrypt", "--identity", private_key.string()}, unpack);
-        if (!started) return tl::unexpected(started.error());
-        age = std::move(*started);
+        auto started = QUORATE_TRY(store::ProgramFilter::start(
+            {"age", "--decrypt", "--identity", private_key.string()}, unpack));
+        age = std::move(started);
     }
     Sha256 hash;
     const store::Sink take = [&](std::string_view bytes) {

@@ -11,14 +11,14 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/log_hash.hpp"
-#include "adapters/revisions/snapshot.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace quorate::revisions {
 

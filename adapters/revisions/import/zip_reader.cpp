@@ -1,4 +1,4 @@
-#include "adapters/revisions/zip_reader.hpp"
+#include "adapters/revisions/import/zip_reader.hpp"
 
 #include <zlib.h>
 
@@ -86,14 +86,14 @@ struct ZipReader::Parts {
 
     Result<void> take_content(std::string_view& bytes) {
         if (inflater) {
-            if (auto taken = inflater->write(bytes); !taken) return taken;
+            QUORATE_TRY(inflater->write(bytes));
             bytes.remove_prefix(bytes.size() - inflater->unused());
             if (!inflater->finish()) return {};
         } else {
             const std::string_view content = bytes.substr(0, left);
             bytes.remove_prefix(content.size());
             left -= content.size();
-            if (auto given = content.empty() ? Result<void>() : give(content); !given) return given;
+            QUORATE_TRY(content.empty() ? Result<void>() : give(content));
             if (left > 0) return {};
         }
         if (!has_descriptor) return end_file();

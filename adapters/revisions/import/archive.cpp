@@ -1,4 +1,4 @@
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/import/archive.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -23,13 +23,13 @@
 #include "adapters/object_store/inflater.hpp"
 #include "adapters/object_store/packing.hpp"
 #include "adapters/object_store/program_filter.hpp"
-#include "adapters/revisions/kine.hpp"
-#include "adapters/revisions/lease_times.hpp"
+#include "adapters/revisions/import/kine.hpp"
+#include "adapters/revisions/import/lease_times.hpp"
+#include "adapters/revisions/import/tar_reader.hpp"
+#include "adapters/revisions/import/unpacked_size.hpp"
+#include "adapters/revisions/import/zip_reader.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
-#include "adapters/revisions/tar_reader.hpp"
-#include "adapters/revisions/unpacked_size.hpp"
-#include "adapters/revisions/zip_reader.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -101,8 +101,8 @@ class Kept final : public Reader {
     Kept(Search& search, const fs::path& name) : search_(search), path_(search.how.folder / name) {}
 
     Result<void> write(std::string_view bytes) override {
-        if (auto opened = open(); !opened) return opened;
-        if (auto fits = search_.size.add_written(bytes.size()); !fits) return fits;
+        QUORATE_TRY(open());
+        QUORATE_TRY(search_.size.add_written(bytes.size()));
         return file_->write(bytes);
     }
 
@@ -115,12 +115,11 @@ class Kept final : public Reader {
     Result<void> open() {
         if (file_) return {};
         constexpr std::uint64_t least = 1 << 20;  // also limits the number of files
-        if (auto fits = search_.size.add_written(least); !fits) return fits;
+        QUORATE_TRY(search_.size.add_written(least));
         for (const fs::path& folder : {search_.how.folder, path_.parent_path()})
-            if (auto made = make_directory(folder); !made) return made;
-        auto file = FileWriter::create(path_, path_.string() + ".part");
-        if (!file) return tl::unexpected(file.error());
-        file_ = std::move(*file);
+            QUORATE_TRY(make_directory(folder));
+        auto file = QUORATE_TRY(FileWriter::create(path_, path_.string() + ".part"));
+        file_ = std::move(file);
         return {};
     }
 
@@ -146,23 +145,21 @@ class Database final : public Reader {
 
     Result<void> write(std::string_view bytes) override {
         if (!file_) {
-            if (auto first = search_.note_found(); !first) return first;
+            QUORATE_TRY(search_.note_found());
             size_max_ = largest_size_of_db(bytes);
-            auto file = etcd::SnapshotFile::create(search_.to);
-            if (!file) return tl::unexpected(file.error());
-            file_ = std::move(*file);
+            auto file = QUORATE_TRY(etcd::SnapshotFile::create(search_.to));
+            file_ = std::move(file);
         }
         size_ += bytes.size();
         if (size_ > size_max_) return damaged("is damaged: it is far longer than its database");
-        if (auto fits = search_.size.add_written(bytes.size()); !fits) return fits;
+        QUORATE_TRY(search_.size.add_written(bytes.size()));
         hash_.add(bytes);
         return file_->append(bytes);
     }
 
     Result<void> finish() override {
         const bool has_hash = size_ % etcd::snapshot_page_size != 0;
-        if (!has_hash)
-            if (auto written = file_->append(hash_.finish()); !written) return written;
+        if (!has_hash) QUORATE_TRY(file_->append(hash_.finish()));
         const auto size = file_->finish();
         if (!size) return damaged(size.error(), "is damaged: ");
         if (has_hash) return {};
@@ -196,8 +193,7 @@ class Keys {
                 return damaged("contains both a snapshot and individual keys");
             writer_.emplace(search_.to);
         }
-        if (auto fits = search_.size.add_written(key.size() + value.size() + head_size); !fits)
-            return fits;
+        QUORATE_TRY(search_.size.add_written(key.size() + value.size() + head_size));
         const std::int64_t revision = ++last_.value;
         const auto lease_time = lease_time_in_kubernetes(key);
         if (lease_time) writer_->grant(revision, *lease_time);
@@ -240,16 +236,14 @@ class File final : public Reader {
     }
 
     Result<void> finish() override {
-        if (!reader_)
-            if (auto begun = begin(); !begun) return begun;
+        if (!reader_) QUORATE_TRY(begin());
         return reader_->finish();
     }
 
   private:
     Result<void> begin() {
-        auto reader = reader_of(head_, search_, at_);
-        if (!reader) return tl::unexpected(reader.error());
-        reader_ = std::move(*reader);
+        auto reader = QUORATE_TRY(reader_of(head_, search_, at_));
+        reader_ = std::move(reader);
         return reader_->write(std::exchange(head_, {}));
     }
 
@@ -347,7 +341,7 @@ class Archive final : public Reader {
     }
 
     Result<void> take(std::string_view content) {
-        if (auto fits = search_.size.add_decompressed(content.size()); !fits) return fits;
+        QUORATE_TRY(search_.size.add_decompressed(content.size()));
         if (file_) return file_->write(content);
         if (text_.size() + content.size() > value_max)
             return damaged("contains a value larger than 64 MiB: " + name_);
@@ -394,7 +388,7 @@ Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search,
     const fs::path name = unwrapped(at.name);
     if (has(16, bbolt_magic)) return std::make_unique<Database>(search, name);
     if (has(0, sqlite_magic)) {
-        if (auto first = search.note_found(); !first) return tl::unexpected(first.error());
+        QUORATE_TRY(search.note_found());
         search.kine = name;
         return std::make_unique<Kept>(search, "state.db");
     }
@@ -433,7 +427,7 @@ Result<void> read_to_its_end(const fs::path& backup, Reader& reader) {
     while (file) {
         file.read(buffer.data(), static_cast<std::streamsize>(buffer.size()));
         const std::string_view bytes(buffer.data(), static_cast<std::size_t>(file.gcount()));
-        if (auto taken = reader.write(bytes); !taken) return taken;
+        QUORATE_TRY(reader.write(bytes));
     }
     return file.eof() ? reader.finish() : damaged("cannot be read");
 }
@@ -484,11 +478,11 @@ Result<void> find_snapshot(const fs::path& backup, Search& search) {
         (log.empty() || (log == backup.string() + "-wal" && begins_with(log, sqlite_log_magic))))
         return read_kine(backup, search.to, search.how.size_max);
     File file(search, {backup});
-    if (auto read = read_to_its_end(backup, file); !read) return read;
+    QUORATE_TRY(read_to_its_end(backup, file));
     if (!search.found) return damaged("contains no etcd snapshot");
     if (search.kine == unwrapped(backup) && !log.empty()) {
         File beside(search, {log});
-        if (auto read = read_to_its_end(log, beside); !read) return read;
+        QUORATE_TRY(read_to_its_end(log, beside));
     }
     if (search.kine) return convert_kine(search);
     if (search.bare_db && search.wal_folders.size() > 1)
@@ -536,9 +530,8 @@ Result<Unpacked> unpack_backup(const fs::path& backup, const fs::path& to, const
 Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
                              const fs::path& private_key) {
     const Scratch folder(to.string() + ".unpacked");
-    const auto unpacked = unpack_backup(backup, to, {folder.path(), private_key});
-    if (!unpacked) return tl::unexpected(unpacked.error());
-    if (!unpacked->member) return {};
+    const auto unpacked = QUORATE_TRY(unpack_backup(backup, to, {folder.path(), private_key}));
+    if (!unpacked.member) return {};
     std::error_code ignored;
     fs::remove(to, ignored);
     return refused(

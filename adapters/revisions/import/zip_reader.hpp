@@ -4,7 +4,7 @@
 #include <memory>
 #include <string_view>
 
-#include "adapters/revisions/tar_reader.hpp"
+#include "adapters/revisions/import/tar_reader.hpp"
 
 namespace quorate::revisions {
 

@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "adapters/base/result.hpp"
-#include "adapters/revisions/kine_log.hpp"
+#include "adapters/revisions/import/kine_log.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/sql/connection.hpp"
 

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/object_store/object_store.hpp"
-#include "adapters/revisions/record.hpp"
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/revisions/change.hpp"
 #include "core/rules/backup_choice.hpp"
 #include "core/rules/partial_restore.hpp"
 
@@ -28,11 +28,6 @@ struct Piece {
     bool encrypted = false;
     std::string signer = {};  // of its snapshot, which must have signed it too; empty: none
 };
-
-// What the database keeps this change under.
-RecordKey key_of(const etcd::Change& change);
-
-using LeaseTimes = std::map<std::int64_t, Span>;  // what each lease was granted with
 
 // Several may write at once: equal pieces do no harm. `changes`: not empty. Returns the size in the
 // store, in bytes.

@@ -1,4 +1,4 @@
-#include "adapters/revisions/kine_writer.hpp"
+#include "adapters/revisions/import/kine_writer.hpp"
 
 #include <unordered_map>
 
@@ -7,7 +7,7 @@
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/kine_log.hpp"
+#include "adapters/revisions/import/kine_log.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/sql/connection.hpp"
 
@@ -25,10 +25,9 @@ class KineWriter {
     explicit KineWriter(sql::Connection& database) : database_(database) {}
 
     Result<KineContent> write(const std::filesystem::path& snapshot) {
-        const auto content = read_content(snapshot);
-        if (!content) return tl::unexpected(content.error());
-        written_.revision = content->revision;
-        newest_id_ = content->revision.value;
+        const auto content = QUORATE_TRY(read_content(snapshot));
+        written_.revision = content.revision;
+        newest_id_ = content.revision.value;
         auto done = disk::walk_db(snapshot, [&](const disk::DbRecord& record) { look_at(record); });
         if (!done) return tl::unexpected(done.error());
         run(kine_table);
@@ -130,16 +129,14 @@ Result<KineContent> write_kine(const std::filesystem::path& snapshot,
                                const std::filesystem::path& to) {
     if (present(to)) return refused("already exists; specify a new file", to);
     const Scratch unfinished(to.string() + ".unfinished");
-    if (auto made = replace_file(unfinished.path(), ""); !made) return tl::unexpected(made.error());
+    QUORATE_TRY(replace_file(unfinished.path(), ""));
     Result<KineContent> written;
     {
-        auto database = sql::open_sqlite(unfinished.path(), sql::Access::write);
-        if (!database) return tl::unexpected(database.error());
-        written = KineWriter(**database).write(snapshot);
+        auto database = QUORATE_TRY(sql::open_sqlite(unfinished.path(), sql::Access::write));
+        written = KineWriter(*database).write(snapshot);
     }
     if (!written) return written;
-    if (auto moved = move_durably(unfinished.path(), to); !moved)
-        return tl::unexpected(moved.error());
+    QUORATE_TRY(move_durably(unfinished.path(), to));
     return written;
 }
 

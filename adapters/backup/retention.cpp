@@ -1,4 +1,4 @@
-#include "adapters/revisions/retention.hpp"
+#include "adapters/backup/retention.hpp"
 
 #include <charconv>
 #include <utility>
@@ -48,8 +48,7 @@ Result<Retention> parse_retention(std::string_view text) {
         text.remove_prefix(std::min(one.size() + 1, text.size()));
         const std::size_t equals = std::min(one.find('='), one.size());
         const std::string_view value = one.substr(std::min(equals + 1, one.size()));
-        if (auto done = set(keep, one.substr(0, equals), value); !done)
-            return tl::unexpected(done.error());
+        QUORATE_TRY(set(keep, one.substr(0, equals), value));
     }
     return keep;
 }

@@ -1,4 +1,4 @@
-#include "adapters/revisions/tar_reader.hpp"
+#include "adapters/revisions/import/tar_reader.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -88,17 +88,15 @@ Result<void> TarReader::write(std::string_view bytes) {
         if (left_ > 0) {
             taken = std::min<std::uint64_t>(left_, bytes.size());
             left_ -= taken;
-            if (auto given = take(bytes.substr(0, taken)); !given) return given;
-            if (left_ == 0)
-                if (auto ended = end_entry(); !ended) return ended;
+            QUORATE_TRY(take(bytes.substr(0, taken)));
+            if (left_ == 0) QUORATE_TRY(end_entry());
         } else if (padding_ > 0) {
             taken = std::min<std::uint64_t>(padding_, bytes.size());
             padding_ -= taken;
         } else {
             taken = std::min(tar_block - header_.size(), bytes.size());
             header_ += bytes.substr(0, taken);
-            if (header_.size() == tar_block)
-                if (auto begun = begin_entry(); !begun) return begun;
+            if (header_.size() == tar_block) QUORATE_TRY(begin_entry());
         }
         bytes.remove_prefix(taken);
     }
@@ -130,7 +128,7 @@ Result<void> TarReader::begin_entry() {
     if (kind_ == Kind::file) {
         if (next_size_ != 0) left_ = std::exchange(next_size_, 0);
         const std::string name = std::exchange(next_name_, {});
-        if (auto begun = see_.begin(name.empty() ? name_of(header) : name); !begun) return begun;
+        QUORATE_TRY(see_.begin(name.empty() ? name_of(header) : name));
     }
     padding_ = (tar_block - left_ % tar_block) % tar_block;
     return left_ == 0 ? end_entry() : Result<void>();

@@ -1,4 +1,4 @@
-#include "adapters/revisions/tail.hpp"
+#include "adapters/backup/tail.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -6,15 +6,15 @@
 #include <set>
 #include <utility>
 
+#include "adapters/backup/candidates.hpp"
+#include "adapters/backup/deletion.hpp"
+#include "adapters/backup/packed.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/disk/bytes.hpp"
-#include "adapters/revisions/candidates.hpp"
-#include "adapters/revisions/deletion.hpp"
 #include "adapters/revisions/merge.hpp"
-#include "adapters/revisions/packed.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -66,7 +66,7 @@ class EntryReader {
             const auto size = static_cast<std::uint32_t>(disk::load_le32(head.substr(17)));
             if (size > text_max || ended_) return refused("is damaged", object_);
             if (head.size() < entry_header + size) break;
-            if (auto seen = see(head, size); !seen) return seen;
+            QUORATE_TRY(see(head, size));
             at += entry_header + size;
         }
         rest_.erase(0, at);
@@ -212,15 +212,15 @@ Result<FoundState> find_deletion(store::ObjectStore& store, const Listed& listed
     std::vector<Point> stretches;
     for (const Stretch& one : past)
         stretches.push_back(point_of(listed, one));
-    const auto before = before_deletion(store, stretches, moment, private_key, workplace);
-    if (!before) return tl::unexpected(before.error());
-    if (!*before) return tl::unexpected(no_deletion(moment, newest));
+    const auto before =
+        QUORATE_TRY(before_deletion(store, stretches, moment, private_key, workplace));
+    if (!before) return tl::unexpected(no_deletion(moment, newest));
     // A later snapshot of the same timeline may have this revision too, and newer users.
-    const std::size_t age = std::ranges::find(past, (*before)->snapshot.name, [&](const auto& one) {
+    const std::size_t age = std::ranges::find(past, before->snapshot.name, [&](const auto& one) {
                                 return backups[one.backup].snapshot;
                             })->age;
     std::erase_if(past, [&](const Stretch& one) { return one.age != age; });
-    return FoundState{*state_at(backups, past, (*before)->revision), (*before)->note};
+    return FoundState{*state_at(backups, past, before->revision), before->note};
 }
 
 FoundState snapshot_alone(const StoredBackup& backup, Stretch state) {
@@ -262,10 +262,6 @@ class ChangesDigest {
 
 }  // namespace
 
-RecordKey key_of(const etcd::Change& change) {
-    return {{change.revision.value, change.number}, change.deletes};
-}
-
 Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& snapshot,
                                   const std::vector<etcd::Change>& changes,
                                   const LeaseTimes& leases, Instant complete_at,
@@ -276,20 +272,19 @@ Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& sna
                              std::string(protection.recipients.empty() ? "" : age_suffix);
     const auto give = [&](const store::Sink& to) -> Result<void> {
         for (const auto& [id, granted] : leases)
-            if (auto put = to(entry(Entry::lease, id, granted.us / 1'000'000, "")); !put)
-                return put;
+            QUORATE_TRY(to(entry(Entry::lease, id, granted.us / 1'000'000, "")));
         for (const etcd::Change& change : changes) {
             const Entry kind = change.deletes ? Entry::erase : Entry::put;
             const std::string bytes =
                 entry(kind, change.revision.value, change.number, change.record);
-            if (auto put = to(bytes); !put) return put;
+            QUORATE_TRY(to(bytes));
         }
         return to(
             entry(Entry::end, static_cast<std::int64_t>(changes.size() + leases.size()), 0, ""));
     };
-    const auto put = put_packed(store, name, protection.recipients, give, protection.signing_key);
-    if (!put) return tl::unexpected(put.error());
-    return put->size;
+    const auto put =
+        QUORATE_TRY(put_packed(store, name, protection.recipients, give, protection.signing_key));
+    return put.size;
 }
 
 std::optional<Piece> piece_of(const std::string& object, const std::string& snapshot) {
@@ -388,18 +383,15 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
                                 const fs::path& private_key, const fs::path& changes) {
     ChangesDigest digest(point);
     if (point.revision == point.snapshot.content.revision) {
-        if (auto got = fetch_snapshot(store, point.snapshot, to, private_key); !got)
-            return tl::unexpected(got.error());
+        QUORATE_TRY(fetch_snapshot(store, point.snapshot, to, private_key));
         return digest.finish({});
     }
     // The file appears under its name only when all changes are in it.
     const Scratch base(to.string() + ".base");
-    if (auto got = fetch_snapshot(store, point.snapshot, base.path(), private_key); !got)
-        return tl::unexpected(got.error());
+    QUORATE_TRY(fetch_snapshot(store, point.snapshot, base.path(), private_key));
     Merge merge(changes.empty() ? base.path() : changes, point.snapshot.content.revision,
                 point.revision);
-    if (changes.empty())
-        if (auto begun = merge.begin(); !begun) return tl::unexpected(begun.error());
+    if (changes.empty()) QUORATE_TRY(merge.begin());
     LeaseTimes leases;
     // The disk may be that of running members, and no manifest bounds the size of the changes.
     Result<void> room;

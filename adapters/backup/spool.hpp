@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/tail_writer.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/object_store/object_store.hpp"
-#include "adapters/revisions/tail_writer.hpp"
 
 namespace quorate::revisions {
 

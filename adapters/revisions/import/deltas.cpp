@@ -1,4 +1,4 @@
-#include "adapters/revisions/deltas.hpp"
+#include "adapters/revisions/import/deltas.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -15,12 +15,12 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/object_store/inflater.hpp"
-#include "adapters/revisions/archive.hpp"
+#include "adapters/revisions/change.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/lease_times.hpp"
+#include "adapters/revisions/import/archive.hpp"
+#include "adapters/revisions/import/lease_times.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/record.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -213,10 +213,9 @@ std::vector<Part> chain_after(std::vector<Part> deltas, Revision reached) {
 }
 
 Result<void> download(store::ObjectStore& store, const std::string& object, const fs::path& to) {
-    const auto file = FileWriter::create(to, to.string() + ".part");
-    if (!file) return tl::unexpected(file.error());
-    auto read = store.read(object, [&](std::string_view bytes) { return (*file)->write(bytes); });
-    return read ? (*file)->finish() : read;
+    const auto file = QUORATE_TRY(FileWriter::create(to, to.string() + ".part"));
+    auto read = store.read(object, [&](std::string_view bytes) { return file->write(bytes); });
+    return read ? file->finish() : read;
 }
 
 // A full disk says nothing about the object.
@@ -228,8 +227,7 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
                           const std::vector<Part>& deltas, const fs::path& to) {
     const Scratch packed(to.string() + ".packed");
     const Scratch base(to.string() + ".base");
-    if (auto got = download(store, full.object, packed.path()); !got)
-        return tl::unexpected(got.error());
+    QUORATE_TRY(download(store, full.object, packed.path()));
     if (auto unpacked = unpack_snapshot(packed.path(), base.path()); !unpacked)
         return damaged_object(unpacked.error(), full.object);
     const auto content = read_content(base.path());
@@ -247,14 +245,12 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
                     " are missing, so later changes cannot be used";
     if (!chain.empty()) {
         Merge merge(base.path(), content->revision, done.revision);
-        if (auto begun = merge.begin(); !begun) return tl::unexpected(begun.error());
+        QUORATE_TRY(merge.begin());
         LeaseTimes leases;
         Applying applying(merge, leases);
         for (const Part& delta : chain) {
-            const auto text = read_text(store, delta.object);
-            if (!text) return tl::unexpected(text.error());
-            if (auto taken = applying.take(*text, delta); !taken)
-                return tl::unexpected(taken.error());
+            const auto text = QUORATE_TRY(read_text(store, delta.object));
+            QUORATE_TRY(applying.take(text, delta));
         }
         auto losses = losses_of_deltas(base.path(), applying.guessed());
         if (!losses) return damaged_object(losses.error(), full.object);
@@ -275,10 +271,9 @@ bool has_deltas(const std::vector<store::Object>& objects) {
 }
 
 Result<FromDeltas> fetch_with_deltas(store::ObjectStore& store, const fs::path& to) {
-    const auto objects = store.objects();
-    if (!objects) return tl::unexpected(objects.error());
-    std::vector<Part> deltas = files_of(*objects, false);
-    std::vector<Part> fulls = files_of(*objects, true);
+    const auto objects = QUORATE_TRY(store.objects());
+    std::vector<Part> deltas = files_of(objects, false);
+    std::vector<Part> fulls = files_of(objects, true);
     std::sort(fulls.begin(), fulls.end(),
               [](const Part& a, const Part& b) { return a.made_at > b.made_at; });
     std::string notes;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/revisions/snapshot.hpp"
+#include "adapters/backup/snapshot.hpp"
 #include "core/rules/backup_choice.hpp"
 
 namespace quorate::revisions {

@@ -1,10 +1,10 @@
-#include "adapters/revisions/candidates.hpp"
+#include "adapters/backup/candidates.hpp"
 
 #include <algorithm>
 
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/revisions/record.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace quorate::revisions {
 namespace {

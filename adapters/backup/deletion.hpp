@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/object_store/object_store.hpp"
-#include "adapters/revisions/tail.hpp"
 
 namespace quorate::revisions {
 

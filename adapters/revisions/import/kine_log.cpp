@@ -1,4 +1,4 @@
-#include "adapters/revisions/kine_log.hpp"
+#include "adapters/revisions/import/kine_log.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -107,9 +107,8 @@ std::optional<KineLog::Change> KineLog::take(const sql::Row& of_table) {
 }
 
 Result<bool> KineLog::continues(sql::Connection& database, Revision last) const {
-    const auto compacted = compacted_by_kine(database);
-    if (!compacted) return tl::unexpected(compacted.error());
-    bool is_there = newest_ <= *compacted;  // then it may be gone
+    const auto compacted = QUORATE_TRY(compacted_by_kine(database));
+    bool is_there = newest_ <= compacted;  // then it may be gone
     bool has_others = false;
     auto read = database.run(kine_rows(Revision{newest_.value - 1}, last), [&](const sql::Row& of) {
         const KineRow row = read_row(of);

@@ -1,4 +1,4 @@
-#include "adapters/revisions/tail_writer.hpp"
+#include "adapters/backup/tail_writer.hpp"
 
 #include <algorithm>
 #include <span>
@@ -6,9 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/revisions/manifest.hpp"
 
 namespace quorate::revisions {
 namespace {
@@ -57,8 +57,7 @@ Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& new
     const auto see = [&](const etcd::Change& change) {
         if (change.revision == newest.revision) writer.last_.add(change);
     };
-    if (auto read = read_piece(store, newest.pieces.back(), {}, see, ignored); !read)
-        return tl::unexpected(read.error());
+    QUORATE_TRY(read_piece(store, newest.pieces.back(), {}, see, ignored));
     return writer;
 }
 
@@ -128,8 +127,7 @@ Result<void> TailWriter::note_users(store::ObjectStore& to) const {
 
 Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
     // The note goes first, so that no restore has these changes without it.
-    if (must_note_users_)
-        if (auto noted = note_users(to); !noted) return tl::unexpected(noted.error());
+    if (must_note_users_) QUORATE_TRY(note_users(to));
     if (pending_.empty()) {
         must_note_users_ = false;
         return 0;
@@ -150,10 +148,9 @@ Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
 }
 
 Result<bool> TailWriter::is_whole(store::ObjectStore& store, Revision until) const {
-    const auto objects = store.objects();
-    if (!objects) return tl::unexpected(objects.error());
-    if (!is_stored(*objects, snapshot_)) return false;
-    const std::vector<Piece> pieces = pieces_of(*objects, snapshot_);
+    const auto objects = QUORATE_TRY(store.objects());
+    if (!is_stored(objects, snapshot_)) return false;
+    const std::vector<Piece> pieces = pieces_of(objects, snapshot_);
     const Revision stored = pieces.empty() ? snapshot_.content.revision : pieces.back().last;
     return stored >= until;
 }
@@ -164,11 +161,9 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
     const Instant end = clock::since_boot() + during;
     if (unread_->reached == Revision{}) {
         const Scratch db(scratch_path(workplace, "base"));
-        if (auto got = fetch_snapshot(store, snapshot_, db.path()); !got)
-            return tl::unexpected(got.error());
-        auto log = read_log_hash(db.path());
-        if (!log) return tl::unexpected(log.error());
-        unread_->log = std::move(*log);
+        QUORATE_TRY(fetch_snapshot(store, snapshot_, db.path()));
+        auto log = QUORATE_TRY(read_log_hash(db.path()));
+        unread_->log = std::move(log);
         unread_->reached = snapshot_.content.revision;
     }
     while (!unread_->pieces.empty()) {
@@ -179,8 +174,7 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
             if (change.revision > unread_->reached && change.revision <= unread_->last)
                 log.add(key_of(change), change.record);
         };
-        if (auto read = read_piece(store, piece, {}, add, ignored); !read)
-            return tl::unexpected(read.error());
+        QUORATE_TRY(read_piece(store, piece, {}, add, ignored));
         unread_->log.append(log);
         unread_->reached = piece.last;
         unread_->pieces.pop_front();
