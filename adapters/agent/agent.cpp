@@ -115,6 +115,7 @@ class Agent {
                    [this](std::string reason) { leave(std::move(reason)); },
                    [this](const std::vector<Ordinal>& peers) { peers_.ask(peers); },
                    [this] { return engine_.state().facts.desired; },
+                   [this] { return engine_.state().facts.record; },
                    [this](std::function<void()> then) { without_control_plane(then); },
                    [this](const std::string& line) { log_->line(log::Level::warning, line); },
                    [this](bool wanted) {

@@ -133,6 +133,7 @@ Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, 
       store_(store),
       volume_{config.paths.volume},
       former_data_(loop, volume_tasks_, volume_, hooks.log),
+      restorer_(loop, volume_tasks_, config, {hooks.post, hooks.record, hooks.log}),
       store_tasks_(loop, store_threads),
       volume_tasks_(loop, 1),
       tasks_(tasks),
@@ -326,9 +327,11 @@ struct Outbox::Execute {
             return disarmed(client, id, etcd::AlarmKind::nospace, ids, d);
         });
     }
-    void operator()(const PrepareData&) const { unsupported(); }
-    void operator()(const InstallData&) const { unsupported(); }
-    void operator()(const DiscardPreparedData&) const { unsupported(); }
+    void operator()(const PrepareData& body) const { box.restorer_.prepare(command.id, body); }
+    void operator()(const InstallData& body) const { box.restorer_.install(command.id, body); }
+    void operator()(const DiscardPreparedData& body) const {
+        box.restorer_.discard(command.id, body);
+    }
     void operator()(const KeepGeneration&) const { unsupported(); }
     void operator()(const ProbeReplicas& body) const { box.prober_.probe(body.replicas); }
     void operator()(const RunBackup& body) const { box.hooks_.run_backup(body.wanted); }

@@ -17,6 +17,7 @@
 #include "adapters/process/child.hpp"
 #include "adapters/process/ready_socket.hpp"
 #include "adapters/seed/former_data.hpp"
+#include "adapters/seed/restorer.hpp"
 #include "core/engine/ports.hpp"
 
 namespace quorate::agent {
@@ -29,7 +30,8 @@ class Outbox final : public OutboxPort {
         std::function<void(Instant)> wake_at;
         std::function<void(std::string)> exit;
         std::function<void(const std::vector<Ordinal>&)> ask_peers;
-        std::function<std::optional<Desired>()> desired;  // as the core knows it; main thread
+        std::function<std::optional<Desired>()> desired;       // as the core knows it; main thread
+        std::function<std::optional<ClusterRecord>()> record;  // the same
         // First ends what must not outlive etcd, then calls back on the main thread, perhaps at
         // once.
         std::function<void(std::function<void()>)> before_etcd_stops;
@@ -76,6 +78,7 @@ class Outbox final : public OutboxPort {
     RecordStore& store_;
     disk::Volume volume_;
     FormerDataKeeper former_data_;
+    Restorer restorer_;
     // The store's own threads, so that a slow etcd does not delay the renewal of the lease.
     Tasks store_tasks_;
     // Work on the volume, one task at a time. Storage that hangs delays nothing else.

@@ -53,6 +53,13 @@ struct CertificatesSpec {
     Span period = hours(1);
 };
 
+struct RestoreSpec {
+    std::filesystem::path program = "/proc/self/exe";  // has the verb `restore prepare`
+    std::string begins_with = {};                      // Settings::begins_with
+    // The folder of the staged source that a cluster begins with. Empty: `program` fetches it.
+    std::filesystem::path beginning = {};
+};
+
 struct AgentConfig {
     std::string release = "unknown";  // of this program: version and commit
     Ordinal self;
@@ -69,6 +76,7 @@ struct AgentConfig {
     Span desired_wait = seconds(20);  // Choices::desired_wait
     std::optional<SideProgramSpec> control_plane;
     std::optional<BackupSpec> backup;
+    RestoreSpec restore;
     std::optional<CertificatesSpec> certificates;  // none: another program manages them
 };
 

@@ -80,6 +80,7 @@ Settings settings_of(const AgentConfig& config) {
     const std::int64_t quota = named_quota(config.extra_arguments).value_or(0);
     if (quota > 0) settings.quota = Bytes{static_cast<std::uint64_t>(quota)};
     settings.addresses = config.network.members;
+    settings.begins_with = config.restore.begins_with;
     settings.backs_up = config.backup.has_value();
     return settings;
 }

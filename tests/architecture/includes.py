@@ -50,7 +50,7 @@ ARROWS = {
     "adapters/config/vcluster": EDGE + ["adapters/config"],
     "adapters/seed": EDGE + ["adapters/config", "adapters/disk", "adapters/etcd", "adapters/pki",
                              "adapters/process", "adapters/revisions", "adapters/revisions/import",
-                             "adapters/backup", "core/rules"],
+                             "adapters/backup", "adapters/places/machine", "core/rules"],
     "adapters/status": EDGE + PURE + ["adapters/api", "adapters/config", "adapters/http",
                                       "adapters/metrics", "adapters/pki", "adapters/process",
                                       "adapters/seed"],

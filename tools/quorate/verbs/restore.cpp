@@ -23,6 +23,7 @@
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/replace_content.hpp"
+#include "tools/quorate/restore/prepare.hpp"
 #include "tools/quorate/restore_plan.hpp"
 #include "tools/quorate/restore_preview.hpp"
 #include "tools/quorate/supervisor.hpp"
@@ -265,6 +266,7 @@ void add_restore(const Verb& program) {
                          "the timelines that the snapshot is from, as JSON");
     add_give_up(receiving, received->give_up);
     receiving.runs([received] { return receive(*received); });
+    add_restore_prepare(verb);
 }
 
 }  // namespace quorate::cli

@@ -90,6 +90,7 @@ Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
     config.backup = backup_on_one_machine(layout, config.self, config.etcd);
+    config.restore.program = own_program();
     config.certificates =
         agent::certificates_of(config.paths.pki, agent::names_on_one_machine, config.self);
     return config;

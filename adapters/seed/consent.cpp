@@ -1,0 +1,36 @@
+#include "adapters/seed/consent.hpp"
+
+#include <string_view>
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view how_to_agree = "; to accept the loss, ";
+constexpr std::string_view by_option = "add --give-up ";
+
+}  // namespace
+
+Result<void> check_consent(const std::vector<Loss>& losses, const Consent& consent,
+                           const std::string& where) {
+    std::string line;
+    Consent needed = consent;
+    for (const Loss& loss : without_consent(losses, consent)) {
+        line += (line.empty() ? "" : "; and ") + loss.text;
+        needed.push_back(loss.kind);
+    }
+    if (line.empty()) return {};
+    return refused(line.append(how_to_agree).append(by_option) + words_of(needed), where);
+}
+
+bool lacks_consent(const Failure& failure) {
+    return failure.kind == FailureKind::refused &&
+           failure.what.find(how_to_agree) != std::string::npos;
+}
+
+Failure with_chart_value(Failure failure, const std::string& value) {
+    if (const std::size_t at = failure.what.rfind(by_option); at != std::string::npos)
+        failure.what.replace(at, by_option.size(), "set " + value + " to ");
+    return failure;
+}
+
+}  // namespace quorate

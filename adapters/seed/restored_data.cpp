@@ -1,0 +1,202 @@
+#include "adapters/seed/restored_data.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <system_error>
+
+#include "adapters/backup/manifest.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/seed/private_etcd.hpp"
+
+namespace quorate::agent {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr Span restore_tool_deadline = minutes(10);  // a large store takes minutes on a slow disk
+
+fs::path restoring_folder(const disk::Volume& volume) {
+    return disk::workplace(volume) / "restoring";
+}
+
+struct RestorePaths {
+    RestorePaths(const disk::Volume& volume, OperationId id)
+        : upload(uploads_folder(volume) / folder_name(id)),
+          work(restoring_folder(volume) / folder_name(id)),
+          prepared_mark(restored / "member" / ("quorate-restore-" + folder_name(id))),
+          installed_mark(volume.root / "etcd" / "member" / prepared_mark.filename()) {}
+
+    fs::path upload;
+    fs::path work;
+    fs::path source = work / "source";
+    fs::path scratch = work / "scratch";
+    fs::path restored = work / "restored";
+    fs::path prepared_mark;
+    fs::path installed_mark;
+};
+
+// An upload is moved, so that no later upload deletes it.
+Result<StagedSource> take_source(const PreparationJob& job, const RestorePaths& paths,
+                                 const FetchBeginning& fetch) {
+    if (job.is_beginning && !job.beginning.empty()) {
+        if (!is_staged(job.beginning)) return unavailable("is not complete yet", "the snapshot");
+        return read_staged_source(job.beginning);
+    }
+    if (is_staged(paths.upload)) {
+        QUORATE_TRY(move_durably(paths.upload, paths.source));
+    } else if (job.is_beginning && !is_staged(paths.source)) {
+        const Staging staging = QUORATE_TRY(Staging::begin_in(paths.source));
+        QUORATE_TRY(fetch(staging, job.seed));
+    }
+    return read_staged_source(paths.source);
+}
+
+Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& paths,
+                                const StagedSource& source) {
+    const PrepareData& command = job.command;
+    if (!job.is_beginning && command.keeps_revisions != source.facts.keeps_revisions)
+        return refused("was uploaded for another kind of restore", source.facts.title);
+    const AuthStep auth = QUORATE_TRY(check_source(job.seed, source));
+    const fs::path tool = QUORATE_TRY(restore_tool(job.etcd, job.etcd_version));
+    QUORATE_TRY(make_directory(paths.scratch));
+    const RestoredMember member{paths.scratch / "without-keys.db",
+                                paths.restored,
+                                job.log,
+                                command.name,
+                                command.peer_url,
+                                command.token,
+                                auth};
+    if (!source.facts.keeps_revisions)
+        return restore_compacted(
+            tool, member,
+            {source.snapshot, std::max(command.served, source.facts.served), revision_jump(),
+             source.changes,
+             revisions::ancestry_record(command.lineage, command.epoch, source.facts.ancestry)},
+            restore_tool_deadline);
+    // That file is changed in place, and the next attempt after a crash needs the source.
+    const fs::path copy = paths.scratch / "snapshot.db";
+    if (std::error_code error; !fs::copy_file(source.snapshot, copy, error))
+        return failed("write", error.value(), copy);
+    return restore_by_moving(tool, member, copy, restore_tool_deadline);
+}
+
+// The mark must not reach the disk before the data.
+Result<void> mark_as_prepared(const RestorePaths& paths) {
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(paths.restored, error), end; !error && at != end;
+         at.increment(error))
+        QUORATE_TRY(sync(at->path()));
+    if (error) return failed("read", error.value(), paths.restored);
+    return replace_file(paths.prepared_mark, "");
+}
+
+Result<void> prepare_anew(const PreparationJob& job, const RestorePaths& paths,
+                          const FetchBeginning& fetch) {
+    const fs::path all = paths.work.parent_path();
+    for (const std::string& name : QUORATE_TRY(names_in(all)))
+        if (all / name != paths.work) QUORATE_TRY(remove_tree(all / name));
+    for (const fs::path& of_killed_attempt : {paths.scratch, paths.restored})
+        QUORATE_TRY(remove_tree(of_killed_attempt));
+    QUORATE_TRY(make_directory(paths.work));
+    const StagedSource source = QUORATE_TRY(take_source(job, paths, fetch));
+    QUORATE_TRY(make_restored_data(job, paths, source));
+    return mark_as_prepared(paths);
+}
+
+}  // namespace
+
+std::string to_text(const PreparationJob& job) {
+    const PrepareData& command = job.command;
+    const Version version = job.etcd_version;
+    const nlohmann::json json = {{"operation", command.operation.value},
+                                 {"lineage", command.lineage.value},
+                                 {"epoch", command.epoch.value},
+                                 {"token", command.token},
+                                 {"name", command.name},
+                                 {"peer_url", command.peer_url},
+                                 {"served", command.served.value},
+                                 {"keeps_revisions", command.keeps_revisions},
+                                 {"volume", job.seed.volume.root},
+                                 {"quota", job.seed.quota.value},
+                                 {"tls", job.seed.tls},
+                                 {"etcd", job.etcd},
+                                 {"etcd_version", {version.major, version.minor, version.patch}},
+                                 {"log", job.log},
+                                 {"is_beginning", job.is_beginning},
+                                 {"beginning", job.beginning}};
+    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+Result<PreparationJob> parse_preparation_job(const std::string& text) {
+    const auto json = nlohmann::json::parse(text, nullptr, false);
+    try {
+        const nlohmann::json& version = json.at("etcd_version");
+        return PreparationJob{
+            {OperationId{json.at("operation")}, Lineage{json.at("lineage")},
+             Epoch{json.at("epoch")}, json.at("token"), json.at("name"), json.at("peer_url"),
+             Revision{json.at("served")}, json.at("keeps_revisions")},
+            {{json.at("volume").get<std::string>()}, Bytes{json.at("quota")}, json.at("tls")},
+            json.at("etcd").get<std::string>(),
+            Version{version.at(0), version.at(1), version.at(2)},
+            json.at("log").get<std::string>(),
+            json.at("is_beginning"),
+            json.at("beginning").get<std::string>()};
+    } catch (const nlohmann::json::exception&) {
+        return refused("is not the job of an agent; use quorate restore plan", "--job");
+    }
+}
+
+Result<void> prepare_data(const PreparationJob& job, const FetchBeginning& fetch) {
+    const RestorePaths paths(job.seed.volume, job.command.operation);
+    if (!present(paths.prepared_mark) && !present(paths.installed_mark))
+        if (auto made = prepare_anew(job, paths, fetch); !made)
+            return tl::unexpected(with_advice(made.error(), job.seed.volume));
+    // The member that still serves may need the room.
+    QUORATE_TRY(remove_tree(paths.scratch));
+    return remove_tree(paths.source);
+}
+
+Result<bool> install_data(const disk::Volume& volume, const InstallData& command) {
+    const RestorePaths paths(volume, command.operation);
+    const bool is_installed = present(paths.installed_mark);
+    if (!is_installed && !present(paths.prepared_mark)) return false;
+    if (!is_installed) QUORATE_TRY(disk::set_aside(volume, {"replaced-by-restore", clock::wall()}));
+    // Before the move: under the former identity, the restored data would pass for the old data if
+    // the restore is cancelled after a crash here.
+    QUORATE_TRY(disk::stamp(volume, command.identity));
+    if (!is_installed) QUORATE_TRY(disk::adopt(volume, paths.restored));
+    return true;
+}
+
+Result<void> discard_prepared_data(const disk::Volume& volume, OperationId id,
+                                   const fs::path& beginning) {
+    const RestorePaths paths(volume, id);
+    if (!beginning.empty() && present(paths.installed_mark)) QUORATE_TRY(remove_tree(beginning));
+    QUORATE_TRY(remove_tree(paths.upload));
+    return remove_tree(paths.work);
+}
+
+Result<void> delete_abandoned_restores(const disk::Volume& volume, OperationId running, Span age) {
+    const auto before = fs::file_time_type::clock::now() - std::chrono::microseconds(age.us);
+    for (const fs::path& all : {uploads_folder(volume), restoring_folder(volume)})
+        for (const std::string& name : QUORATE_TRY(names_in(all))) {
+            std::error_code error;
+            const auto touched = fs::last_write_time(all / name, error);
+            if (error || touched > before || name == folder_name(running)) continue;
+            if (const auto unused = machine::FileLock::attempt(all / name))
+                QUORATE_TRY(remove_tree(all / name));
+        }
+    return {};
+}
+
+std::int64_t revision_jump() {
+    constexpr Instant year_2026{1'767'225'600'000'000};
+    constexpr std::int64_t writes_a_second = 100;
+    const std::int64_t seconds_since = (clock::wall() - year_2026).us / 1'000'000;
+    return 1'000'000 + std::max<std::int64_t>(seconds_since, 0) * writes_a_second;
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,200 @@
+#include "adapters/seed/staged_source.hpp"
+
+#include <cerrno>
+#include <cinttypes>
+#include <cstdio>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+#include "adapters/backup/manifest.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/full_disk.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/base/sha256.hpp"
+#include "adapters/pki/pki.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/revisions/compact.hpp"
+#include "adapters/revisions/users.hpp"
+#include "adapters/seed/consent.hpp"
+
+namespace quorate::agent {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* snapshot_file = "snapshot.db";
+constexpr const char* changes_file = "changes.db";
+constexpr const char* facts_file = "source.json";
+
+std::string in_mib(std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; }
+
+Result<void> check_fits(const Seed& seed, const fs::path& snapshot) {
+    // The log that etcdutl begins, and what an agent keeps free (former_data.cpp): with less, it
+    // would delete the data that this restore sets aside.
+    constexpr std::uint64_t beside = std::uint64_t{64 + 160} << 20;
+    std::error_code error;
+    const std::uint64_t size = fs::file_size(snapshot, error);
+    if (error) return failed("read", error.value(), snapshot);
+    if (size > seed.quota.value)
+        return refused("holds " + in_mib(size) + ", and etcd's quota is " +
+                           in_mib(seed.quota.value) + "; raise --quota-backend-bytes",
+                       "the snapshot");
+    return check_room(disk::workplace(seed.volume), size + beside);
+}
+
+Result<std::string> checksum_of(const StagedSource& source) {
+    Sha256 hash;
+    std::vector<char> piece(1 << 20);
+    for (const fs::path& file : {source.snapshot, source.changes}) {
+        if (file == source.changes && !present(file)) continue;
+        std::ifstream in(file, std::ios::binary);
+        while (in) {
+            in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+            hash.add({piece.data(), static_cast<std::size_t>(in.gcount())});
+        }
+        if (!in.eof()) return failed("read", errno, file);
+    }
+    return hex_of(hash.finish());
+}
+
+// The facts go first, so that the rest never counts as a source.
+Result<void> clear_source(const fs::path& folder) {
+    QUORATE_TRY(remove_tree(folder / facts_file));
+    for (const std::string& name : QUORATE_TRY(names_in(folder)))
+        QUORATE_TRY(remove_tree(folder / name));
+    return {};
+}
+
+}  // namespace
+
+struct Staging::Folder {
+    Folder(fs::path its_path, machine::FileLock its_lock)
+        : path(std::move(its_path)), lock(std::move(its_lock)) {}
+    ~Folder() {
+        if (is_committed) return;
+        static_cast<void>((stays ? clear_source(path) : remove_tree(path)).has_value());
+    }
+
+    fs::path path;
+    machine::FileLock lock;
+    bool stays = true;
+    bool is_committed = false;
+};
+
+Result<Staging> Staging::begin_upload(const disk::Volume& volume, OperationId id) {
+    const fs::path uploads = uploads_folder(volume);
+    for (const std::string& name : QUORATE_TRY(names_in(uploads)))
+        if (const auto unused = machine::FileLock::attempt(uploads / name))
+            QUORATE_TRY(remove_tree(uploads / name));
+    auto staging = begin_in(uploads / folder_name(id));
+    if (!staging) return tl::unexpected(with_advice(staging.error(), volume));
+    staging->folder_->stays = false;
+    return staging;
+}
+
+Result<Staging> Staging::begin_in(const fs::path& folder) {
+    QUORATE_TRY(make_directory(folder));
+    machine::FileLock lock = QUORATE_TRY(machine::FileLock::attempt(folder));
+    QUORATE_TRY(clear_source(folder));
+    return Staging(std::make_shared<Folder>(folder, std::move(lock)));
+}
+
+fs::path Staging::snapshot() const { return folder_->path / snapshot_file; }
+fs::path Staging::changes() const { return folder_->path / changes_file; }
+
+Result<AuthStep> Staging::commit(const Seed& seed, const SourceFacts& facts,
+                                 const std::vector<Loss>& losses) const {
+    const StagedSource source{snapshot(), changes(), facts};
+    const AuthStep step = QUORATE_TRY(check_source(seed, source, losses));
+    const std::string checksum = QUORATE_TRY(checksum_of(source));
+    QUORATE_TRY(sync(source.snapshot));
+    if (present(source.changes)) QUORATE_TRY(sync(source.changes));
+    const nlohmann::json json = {{"title", facts.title},
+                                 {"keeps_revisions", facts.keeps_revisions},
+                                 {"served", facts.served.value},
+                                 {"ancestry", revisions::to_json(facts.ancestry)},
+                                 {"give_up", words_of(facts.give_up)},
+                                 {"sha256", checksum}};
+    QUORATE_TRY(replace_file(folder_->path / facts_file,
+                             json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)));
+    folder_->is_committed = true;
+    return step;
+}
+
+fs::path uploads_folder(const disk::Volume& volume) {
+    return disk::workplace(volume) / "restore-uploads";
+}
+
+std::string folder_name(OperationId id) {
+    char digits[17];
+    std::snprintf(digits, sizeof digits, "%016" PRIx64, id.value);
+    return digits;
+}
+
+bool is_staged(const fs::path& folder) { return present(folder / facts_file); }
+
+Result<StagedSource> read_staged_source(const fs::path& folder) {
+    const auto text = QUORATE_TRY(read_file(folder / facts_file));
+    if (!text) return refused("is no longer on the volume; repeat the restore", "the snapshot");
+    const auto json = nlohmann::json::parse(*text, nullptr, false);
+    StagedSource source{folder / snapshot_file,
+                        folder / changes_file,
+                        {text_field(json, "/title"), field(json, "/keeps_revisions") == true,
+                         Revision{number_field(json, "/served")},
+                         revisions::parse_ancestry(text_field(json, "/ancestry")),
+                         consent_of(text_field(json, "/give_up")).value_or(Consent{})}};
+    if (!present(source.snapshot) ||
+        QUORATE_TRY(checksum_of(source)) != text_field(json, "/sha256"))
+        return refused("was damaged after its upload; repeat the restore", source.snapshot);
+    return source;
+}
+
+Result<AuthStep> check_source(const Seed& seed, const StagedSource& source,
+                              std::vector<Loss> losses) {
+    const AuthFacts auth = QUORATE_TRY(auth_facts_at(seed, source.snapshot));
+    for (const Loss& loss : losses_of(auth))
+        losses.push_back(loss);
+    QUORATE_TRY(check_consent(losses, source.facts.give_up, source.facts.title));
+    const auto fits = source.facts.keeps_revisions ? check_fits(seed, source.snapshot)
+                                                   : check_size(seed, source.snapshot);
+    if (!fits) return tl::unexpected(with_advice(fits.error(), seed.volume));
+    return auth_step(auth);
+}
+
+Result<void> check_size(const Seed& seed, const fs::path& snapshot) {
+    std::error_code error;
+    if (fs::file_size(snapshot, error) <= seed.quota.value) return check_fits(seed, snapshot);
+    // What is deleted does not come back, and may be most of it.
+    const Scratch without(snapshot.string() + ".compacted");
+    revisions::Compaction compaction({snapshot, Revision{}});
+    QUORATE_TRY(compaction.write_without_keys(without.path()));
+    QUORATE_TRY(compaction.add_keys(without.path()));
+    return check_fits(seed, without.path());
+}
+
+Result<AuthFacts> auth_facts_at(const Seed& seed, const fs::path& snapshot) {
+    AuthFacts facts = revisions::auth_facts(QUORATE_TRY(revisions::read_users(snapshot)));
+    facts.tls = seed.tls;
+    // A database that is missing or damaged has no authentication that could be kept.
+    const auto today = revisions::read_users(seed.volume.root / "etcd/member/snap/db");
+    facts.enabled_today = today && today->enabled;
+    return facts;
+}
+
+std::string admission_in_words() {
+    return std::string("etcd's authentication stays on; the agents need the user \"") +
+           pki::client_name +
+           "\" with the role root, so it is added, and the cluster's client.crt has full access";
+}
+
+Failure with_advice(Failure failure, const disk::Volume& volume) {
+    constexpr std::string_view advice =
+        ", for example by deleting set-aside data; see quorate set-aside list";
+    if (!is_full_disk(failure) || failure.what.ends_with(advice)) return failure;
+    if (const auto kept = disk::kept_data(volume); kept && !kept->empty()) failure.what += advice;
+    return failure;
+}
+
+}  // namespace quorate::agent
