@@ -407,8 +407,8 @@ class Agent {
             log_->line(log::Level::warning, "cannot serve probes and metrics: " +
                                                 pages.error().where + ": " + pages.error().what);
         }
-        auto service = Service::start(config_, [this](std::string token) {
-            loop_.post([this, token] { post(RecoveryApproved{token}); });
+        auto service = Service::start(config_, [this](const Observation& request) {
+            loop_.post([this, request] { post(request); });
         });
         if (!service) return tl::unexpected(service.error());
         service_ = std::move(*service);

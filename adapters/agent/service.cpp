@@ -1,5 +1,7 @@
 #include "adapters/agent/service.hpp"
 
+#include <chrono>
+#include <condition_variable>
 #include <deque>
 #include <mutex>
 #include <nlohmann/json.hpp>
@@ -15,6 +17,7 @@
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/explained_of.hpp"
+#include "adapters/status/operation_json.hpp"
 #include "adapters/status/status.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/quorum.hpp"
@@ -47,7 +50,10 @@ struct Service::Shared {
     Instant published_at;  // since boot; the main thread publishes every second
     std::deque<api::Explained> recent;
     AgentConfig config;
-    std::function<void(std::string)> approve;
+    std::function<void(Observation)> post;
+    std::condition_variable published;
+    bool is_ending = false;
+    std::mutex asking;  // the core keeps only the last request, so they take turns
     std::optional<std::uint32_t> size_reached;  // StatusExtras::size_reached
     DiskProbe disk;
     std::unique_ptr<api::Server> server;
@@ -135,8 +141,38 @@ struct Service::Shared {
         }
         if (const std::string blocked = blocked_by(config); !blocked.empty())
             return refused("nothing was approved: " + blocked, "recover");
-        approve(token);
+        post(RecoveryApproved{token});
         return {};
+    }
+
+    // Posts a request or a cancellation, and waits until the core has dealt with it.
+    // `taken_at` is the instant of the last one of this kind that the core has taken up.
+    Result<std::string> ask_core(Observation request, OperationId id,
+                                 Instant RequestState::*taken_at) {
+        const std::lock_guard turn(asking);
+        std::unique_lock lock(mutex);
+        const Instant before = state.request.*taken_at;
+        const auto is_answered = [&] {
+            const OperationFacts& asked = state.facts.operations;
+            return state.request.*taken_at != before && state.request.phase == RequestPhase::idle &&
+                   (asked.cancel == id || (asked.request && asked.request->id == id));
+        };
+        if (!is_ending) post(std::move(request));
+        published.wait_for(lock, std::chrono::microseconds(request_patience.us),
+                           [&] { return is_ending || is_answered(); });
+        if (!is_answered()) return unknown("the record does not have the request yet", "");
+        return state.request.refused == id ? state.request.refusal : std::string();
+    }
+
+    Result<std::string> request(const std::string& json) {
+        const auto operation = request_in(json);
+        if (!operation) return "the request is invalid: " + operation.error().what;
+        return ask_core(OperationRequested{*operation}, operation->id, &RequestState::request_at);
+    }
+
+    Result<std::string> cancel(OperationId id) {
+        if (id == OperationId{}) return "the request names no operation";
+        return ask_core(CancelRequested{id}, id, &RequestState::cancel_at);
     }
 
     // Does not wait for the agent's own work on the volume. Each of the two accepts what the other
@@ -157,13 +193,20 @@ struct Service::Shared {
 };
 
 Service::Service(std::unique_ptr<Shared> shared) : shared_(std::move(shared)) {}
-Service::~Service() { shared_->server.reset(); }
+Service::~Service() {
+    {
+        const std::lock_guard guard(shared_->mutex);
+        shared_->is_ending = true;
+    }
+    shared_->published.notify_all();
+    shared_->server.reset();
+}
 
 Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
-                                                std::function<void(std::string)> approve) {
+                                                std::function<void(Observation)> post) {
     auto shared = std::make_unique<Shared>();
     shared->config = config;
-    shared->approve = std::move(approve);
+    shared->post = std::move(post);
     Shared* raw = shared.get();
     auto server = api::Server::start(
         config.paths.socket,
@@ -174,9 +217,9 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
          [raw] { return raw->plan(); },
          [raw](const std::string& token) { return raw->approved(token); },
          [raw](const std::filesystem::path& path) { return raw->exported(path); },
-         [raw](const std::vector<std::filesystem::path>& purged) {
-             return raw->set_aside(purged);
-         }});
+         [raw](const std::vector<std::filesystem::path>& purged) { return raw->set_aside(purged); },
+         [raw](const std::string& json) { return raw->request(json); },
+         [raw](OperationId id) { return raw->cancel(id); }});
     if (!server) return tl::unexpected(server.error());
     shared->server = std::move(*server);
     return std::unique_ptr<Service>(new Service(std::move(shared)));
@@ -200,6 +243,7 @@ void Service::publish(const State& state, StatusExtras extras) {
     if (has_desired_size(state.facts)) shared_->size_reached = state.facts.desired->replicas;
     shared_->extras = std::move(extras);
     shared_->published_at = clock::since_boot();
+    shared_->published.notify_all();
 }
 
 }  // namespace quorate::agent

@@ -1,6 +1,6 @@
 // Answers people's requests to a running agent, on its unix socket: status, recent decisions,
-// recovery, its journal. Answers come from copies that the main thread publishes, so that no caller
-// waits for that thread.
+// recovery, operations, its journal. Answers come from copies that the main thread publishes, so
+// that no caller waits for that thread.
 #pragma once
 
 #include <functional>
@@ -16,8 +16,9 @@ namespace quorate::agent {
 
 class Service {
   public:
+    // `post` hands what a person has asked for to the core. The API's threads call it.
     static Result<std::unique_ptr<Service>> start(const AgentConfig& config,
-                                                  std::function<void(std::string)> approve);
+                                                  std::function<void(Observation)> post);
     ~Service();
     Service(const Service&) = delete;
     Service& operator=(const Service&) = delete;

@@ -94,6 +94,19 @@ struct Client::Wire {
             return unknown("no answer from the agent: " + status.error_message(), socket);
         return refused(status.error_message(), socket);
     }
+
+    template <class Request, class Reply>
+    Result<Reply> call(grpc::Status (Agent::Stub::*method)(grpc::ClientContext*, const Request&,
+                                                           Reply*),
+                       const Request& request, Span deadline) const {
+        grpc::ClientContext context;
+        context.set_deadline(deadline_after(deadline));
+        const auto stub = QUORATE_TRY(connect());
+        Reply reply;
+        const grpc::Status ended = ((*stub).*method)(&context, request, &reply);
+        if (!ended.ok()) return failed(ended);
+        return reply;
+    }
 };
 
 Client::Client(std::filesystem::path socket) : wire_(std::make_unique<Wire>()) {
@@ -102,28 +115,15 @@ Client::Client(std::filesystem::path socket) : wire_(std::make_unique<Wire>()) {
 Client::~Client() = default;
 
 Result<std::string> Client::status(Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
-    StatusReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->Status(&context, StatusRequest(), &reply);
-    if (!ended.ok()) return wire_->failed(ended);
-    return std::move(*reply.mutable_json());
+    return QUORATE_TRY(wire_->call(&Agent::Stub::Status, StatusRequest(), deadline)).json();
 }
 
 Result<std::vector<Explained>> Client::recent(std::uint32_t last, std::optional<EventSeq> event,
                                               Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
     RecentRequest request;
     request.set_last(last);
     if (event) request.set_event(event->value);
-    RecentReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->Recent(&context, request, &reply);
-    if (!ended.ok()) return wire_->failed(ended);
+    const RecentReply reply = QUORATE_TRY(wire_->call(&Agent::Stub::Recent, request, deadline));
     std::vector<Explained> decisions;
     for (const Decision& decision : reply.decisions())
         decisions.push_back(from_wire(decision));
@@ -131,55 +131,42 @@ Result<std::vector<Explained>> Client::recent(std::uint32_t last, std::optional<
 }
 
 Result<std::string> Client::recover_plan(Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
-    RecoverPlanReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->RecoverPlan(&context, RecoverPlanRequest(), &reply);
-    if (!ended.ok()) return wire_->failed(ended);
-    return std::move(*reply.mutable_json());
+    const RecoverPlanRequest request;
+    return QUORATE_TRY(wire_->call(&Agent::Stub::RecoverPlan, request, deadline)).json();
 }
 
 Result<void> Client::approve_recovery(const std::string& token, Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
     ApproveRecoveryRequest request;
     request.set_token(token);
-    ApproveRecoveryReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->ApproveRecovery(&context, request, &reply);
-    if (!ended.ok()) return wire_->failed(ended);
+    QUORATE_TRY(wire_->call(&Agent::Stub::ApproveRecovery, request, deadline));
     return {};
 }
 
 Result<void> Client::export_journal(const std::filesystem::path& path, Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
     ExportJournalRequest request;
     request.set_path(path.string());
-    ExportJournalReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->ExportJournal(&context, request, &reply);
-    if (!ended.ok()) return wire_->failed(ended);
+    QUORATE_TRY(wire_->call(&Agent::Stub::ExportJournal, request, deadline));
     return {};
 }
 
 Result<std::string> Client::set_aside(const std::vector<std::filesystem::path>& purge,
                                       Span deadline) {
-    grpc::ClientContext context;
-    context.set_deadline(deadline_after(deadline));
     SetAsideRequest request;
     for (const std::filesystem::path& folder : purge)
         request.add_purge(folder.string());
-    SetAsideReply reply;
-    const auto stub = wire_->connect();
-    if (!stub) return tl::unexpected(stub.error());
-    const grpc::Status ended = (*stub)->SetAside(&context, request, &reply);
-    if (!ended.ok()) return wire_->failed(ended);
-    return std::move(*reply.mutable_json());
+    return QUORATE_TRY(wire_->call(&Agent::Stub::SetAside, request, deadline)).json();
+}
+
+Result<std::string> Client::request_operation(const std::string& json, Span deadline) {
+    OperationRequest request;
+    request.set_json(json);
+    return QUORATE_TRY(wire_->call(&Agent::Stub::RequestOperation, request, deadline)).refusal();
+}
+
+Result<std::string> Client::cancel_operation(OperationId id, Span deadline) {
+    CancelRequest request;
+    request.set_operation(id.value);
+    return QUORATE_TRY(wire_->call(&Agent::Stub::CancelOperation, request, deadline)).refusal();
 }
 
 Result<void> Client::follow(EventSeq after,

@@ -32,6 +32,9 @@ class Client {
     Result<void> export_journal(const std::filesystem::path& path, Span deadline);
     // Deletes these folders of former data, then returns what former data is left, as JSON.
     Result<std::string> set_aside(const std::vector<std::filesystem::path>& purge, Span deadline);
+    // Each returns the reason for which the agent refuses it; empty: the record has it.
+    Result<std::string> request_operation(const std::string& json, Span deadline);
+    Result<std::string> cancel_operation(OperationId id, Span deadline);
 
     // Calls `on_decision` for each decision after event `after`. Returns when the agent ends or
     // when any thread calls stop_following(). After stop_following(), every further call returns at

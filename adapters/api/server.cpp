@@ -130,6 +130,18 @@ class Service final : public Agent::Service {
         return grpc::Status::OK;
     }
 
+    grpc::Status RequestOperation(grpc::ServerContext*, const OperationRequest* request,
+                                  OperationReply* reply) override {
+        if (!handlers_.request_operation) return missing();
+        return answer(handlers_.request_operation(request->json()), *reply);
+    }
+
+    grpc::Status CancelOperation(grpc::ServerContext*, const CancelRequest* request,
+                                 OperationReply* reply) override {
+        if (!handlers_.cancel_operation) return missing();
+        return answer(handlers_.cancel_operation(OperationId{request->operation()}), *reply);
+    }
+
     void publish(const Explained& explained) {
         const std::lock_guard lock(mutex_);
         for (Follower* follower : followers_) {
@@ -160,6 +172,12 @@ class Service final : public Agent::Service {
             writer.Write(to_wire(decision));
         }
         return after;
+    }
+
+    static grpc::Status answer(const Result<std::string>& refusal, OperationReply& reply) {
+        if (!refusal) return status_of(refusal.error());
+        reply.set_refusal(*refusal);
+        return grpc::Status::OK;
     }
 
     static grpc::Status missing() {

@@ -2,7 +2,7 @@
 // of the agent: the handlers supply all answers.
 //
 // gRPC's threads call the handlers, several at once, from start() until the destructor returns.
-// Handlers must be thread-safe and return within about a second (the client's deadline).
+// Handlers must be thread-safe and return within the client's deadline, about a second for most.
 #pragma once
 
 #include <cstddef>
@@ -33,6 +33,9 @@ struct Handlers {
     std::function<Result<void>(const std::filesystem::path& path)> export_journal = {};
     std::function<Result<std::string>(const std::vector<std::filesystem::path>& purge)> set_aside =
         {};  // JSON
+    // These two wait for the record, and return the agent's refusal; empty: there is none.
+    std::function<Result<std::string>(const std::string& json)> request_operation = {};
+    std::function<Result<std::string>(OperationId id)> cancel_operation = {};
 };
 
 class Server {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/status/findings.hpp"
+#include "adapters/status/operation_json.hpp"
 #include "adapters/status/unresolved.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
@@ -194,6 +195,8 @@ Json self_json(const State& state, const StatusExtras& extras) {
     json["problems"] = own_problems_json(extras.problems);
     json["denies_agent"] = std::ranges::any_of(extras.problems, &Problem::serves_clients);
     json["disk_stalls"] = extras.disk_stalls;
+    json["stop_waits_for"] = deferred_stop_waits_for(state.facts);
+    json["refusal"] = state.request.refusal;
     json["checked_us"] = extras.checked.us;
     json["set_aside"] = set_aside_json(extras.former_data);
     json["backup"] = backup_json(extras.backup);
@@ -254,6 +257,7 @@ Json view_json(const State& state, const StatusExtras& extras) {
                  {"parked", parked_json(state, extras)},
                  {"diagnosis", diagnosis_json(diagnosis_of(state, extras.latest))},
                  {"last_decision", decision_json(extras.last_decision)},
+                 {"operation", operation_json(operation_report(facts))},
                  {"voters", 0},
                  {"learners", 0},
                  {"members", Json::array()},

@@ -17,6 +17,7 @@ enum class Exit {
     refused = 5,      // parked, or the cluster refused
     journal = 6,      // a journal cannot be used, is damaged, or does not replay
     snapshot = 7,     // a snapshot is damaged, or etcd does not restore it
+    cancelled = 8,    // a person has cancelled the operation that the command was watching
 };
 
 Exit fail(Exit exit, const std::string& line);

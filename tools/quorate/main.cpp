@@ -17,6 +17,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_scale(program);
     add_status(program, Reach::locally);
     add_wait(program, Reach::locally);
+    add_abort(program, Reach::locally);
     add_explain(program, Reach::locally);
     add_report(program, Reach::locally);
     add_log(program, Reach::locally);
@@ -34,6 +35,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_certificates(program, Reach::locally);
     add_run(program);
     add_control_plane(program);
+    add_relay(program);
     add_version(program);
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/status/findings.hpp"
+#include "adapters/status/operation_json.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate::cli {
@@ -225,6 +226,43 @@ std::string phase_of(const Known& known, std::uint32_t desired, const Json& view
     return is_steady(known, desired, view, members, answers) ? "steady" : "degraded";
 }
 
+// As the newest record has it. The file counts only while no agent has read it.
+Json operation_of(const Known& known, const std::vector<Json>& answers) {
+    Json operation;
+    std::uint64_t newest = 0;
+    for (const Json& answer : answers) {
+        const auto revision = answer["view"]["record_revision"].get<std::uint64_t>();
+        if (revision < newest || (revision == newest && answer["self"]["ready"] != true)) continue;
+        newest = revision;
+        operation = answer["view"].value("operation", Json());
+    }
+    if (known.record && known.record->revision.value > newest) {
+        Facts facts;
+        facts.record = known.record;
+        facts.desired.emplace().replicas = known.desired.value_or(0);
+        newest = known.record->revision.value;
+        auto report = agent::operation_report(facts);
+        if (report && facts.desired->replicas > 0) report->waits_for.clear();
+        operation = agent::operation_json(report);
+    }
+    if (operation.is_object()) operation["record_revision"] = newest;
+    return operation;
+}
+
+// The phase of a cluster in which this operation runs; empty: it does not run.
+std::string phase_during(const Json& operation) {
+    const auto report = agent::operation_in(operation);
+    if (!report || has_ended(report->operation)) return {};
+    return agent::is_restore(report->operation) ? "restoring" : "restarting";
+}
+
+Json with_operation(Json status, const Known& known, const std::vector<Json>& answers) {
+    status["operation"] = operation_of(known, answers);
+    const std::string phase = phase_during(status["operation"]);
+    if (!phase.empty() && status["phase"] != "parked") status["phase"] = phase;
+    return status;
+}
+
 // The status when no agent answers: only what the files say.
 Json status_of_files(const Known& known) {
     const bool paused = known.desired && *known.desired == 0;
@@ -331,7 +369,7 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     for (const Json& answer : reported)
         if (answer.contains("self") && answer.contains("view")) answers.push_back(answer);
     const Json* view = best_view(answers);
-    if (view == nullptr) return status_of_files(known);
+    if (view == nullptr) return with_operation(status_of_files(known), known, answers);
     const Json members = members_of(*view, answers);
     Json parked = first_parked(answers, any_serves(members));
     // The file decides: an agent may not have read its last change yet.
@@ -348,21 +386,22 @@ Json merge(const Known& known, const std::vector<Json>& reported) {
     const bool lost = std::any_of(answers.begin(), answers.end(), [](const Json& answer) {
         return answer["view"]["quorum_lost"] == true;
     });
-    return {{"lineage", (*view)["lineage"]},
-            {"home", view->value("home", "")},
-            {"epoch", (*view)["epoch"]},
-            {"desired", desired},
-            {"phase", phase_of(known, number, *view, members, parked, answers)},
-            {"authority", known.authority ? Json(known.authority->value) : Json()},
-            {"record_revision", (*view)["record_revision"]},
-            {"members", members},
-            // An agent of an older release does not report them.
-            {"other_members", view->value("other_members", Json::array())},
-            {"parked", parked},
-            {"problems", problems},
-            {"quorum_lost", lost && !any_serves(members)},
-            {"backup", backup},
-            {"last_decision", last_decision(answers)}};
+    const Json status = {{"lineage", (*view)["lineage"]},
+                         {"home", view->value("home", "")},
+                         {"epoch", (*view)["epoch"]},
+                         {"desired", desired},
+                         {"phase", phase_of(known, number, *view, members, parked, answers)},
+                         {"authority", known.authority ? Json(known.authority->value) : Json()},
+                         {"record_revision", (*view)["record_revision"]},
+                         {"members", members},
+                         // An agent of an older release does not report them.
+                         {"other_members", view->value("other_members", Json::array())},
+                         {"parked", parked},
+                         {"problems", problems},
+                         {"quorum_lost", lost && !any_serves(members)},
+                         {"backup", backup},
+                         {"last_decision", last_decision(answers)}};
+    return with_operation(status, known, answers);
 }
 
 }  // namespace quorate::cli

@@ -14,6 +14,7 @@ bool is_plugin(const char* program) {
 void add_verbs(const Verb& program) {
     add_status(program, Reach::by_kubectl);
     add_wait(program, Reach::by_kubectl);
+    add_abort(program, Reach::by_kubectl);
     kubectl::add_members(program);
     add_explain(program, Reach::by_kubectl);
     add_report(program, Reach::by_kubectl);

@@ -7,8 +7,10 @@
 #include <set>
 #include <thread>
 
+#include "adapters/clock/clock.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/status/findings.hpp"
+#include "adapters/status/operation_json.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -18,39 +20,7 @@
 namespace quorate::cli {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
-void print_problems(const Target& target, nlohmann::json problems) {
-    if (const auto& cluster = target.cluster())
-        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
-    std::cerr << render_problems(problems, Colour::none);
-}
-
-// Prints what a long wait is for, whenever that changes.
-class Progress {
-  public:
-    void show(const Target& target, const nlohmann::json& status) {
-        if (Clock::now() < next_) return;
-        for (const nlohmann::json& problem : status["problems"]) {
-            const Finding one = agent::finding_in(problem);
-            const std::string line = "waiting: " + agent::headline_of(one) +
-                                     (one.topic == Topic::work ? "; Quorate " + one.doing : "");
-            if (!shown_.insert(line).second) continue;
-            // Most problems pass by themselves, as in any restart, and need no next step.
-            if (one.topic < Topic::quorum)
-                std::cerr << line << std::endl;
-            else
-                print_problems(target, nlohmann::json::array({problem}));
-            next_ = Clock::now() + quiet_for;
-        }
-    }
-
-  private:
-    static constexpr std::chrono::seconds quiet_for{3};
-
-    Clock::time_point next_ = Clock::now() + quiet_for;
-    std::set<std::string> shown_;
-};
+constexpr Span quiet_for = seconds(3);
 
 Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::json& status,
                   Span timeout) {
@@ -69,6 +39,62 @@ Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::
 
 }  // namespace
 
+Polling::Polling(const Target& target, Span timeout) : target_(target), timeout_(timeout) {}
+
+bool Polling::next() {
+    if (!began_) {
+        began_ = clock::since_boot();
+        return true;
+    }
+    const Span waited = clock::since_boot() - *began_;
+    if (waited >= timeout_ || cluster_has_stopped()) return false;
+    // A short wait must not end a whole period late.
+    const auto pause = std::clamp<std::chrono::microseconds>(
+        std::chrono::microseconds(waited.us / 50), look_period / 10, look_period);
+    std::this_thread::sleep_for(target_.home() ? pause : kubectl_period);
+    return true;
+}
+
+void Polling::restart_timeout() { began_ = clock::since_boot(); }
+
+bool Polling::cluster_has_stopped() const { return target_.home() && !running_up(*target_.home()); }
+
+Progress::Progress(std::ostream& steps)
+    : steps_(steps), quiet_until_(clock::since_boot() + quiet_for) {}
+
+void Progress::show_step(const agent::OperationReport& report) {
+    // What a step waits for changes often, and matters only when it lasts.
+    agent::OperationReport shown = report;
+    if (clock::since_boot() < quiet_until_) shown.waits_for.clear();
+    const std::string line = report.operation.title + ": " + agent::progress_text(shown);
+    if (last_step_.starts_with(line)) return;
+    steps_ << line << std::endl;
+    last_step_ = line;
+    quiet_until_ = clock::since_boot() + quiet_for;
+}
+
+void Progress::show_problems(const Target& target, const nlohmann::json& status) {
+    if (clock::since_boot() < quiet_until_) return;
+    for (const nlohmann::json& problem : status["problems"]) {
+        const Finding one = agent::finding_in(problem);
+        const std::string line = "waiting: " + agent::headline_of(one) +
+                                 (one.topic == Topic::work ? "; Quorate " + one.doing : "");
+        if (!shown_.insert(line).second) continue;
+        // Most problems pass by themselves, as in any restart, and need no next step.
+        if (one.topic < Topic::quorum)
+            std::cerr << line << std::endl;
+        else
+            print_problems(target, nlohmann::json::array({problem}));
+        quiet_until_ = clock::since_boot() + quiet_for;
+    }
+}
+
+void print_problems(const Target& target, nlohmann::json problems) {
+    if (const auto& cluster = target.cluster())
+        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
+    std::cerr << render_problems(problems, Colour::none);
+}
+
 bool has_come(const Awaited& awaited, const nlohmann::json& status) {
     if (awaited.replicas && status["desired"] != *awaited.replicas) return false;
     // A cluster that is parked because it lost its quorum counts too.
@@ -77,8 +103,7 @@ bool has_come(const Awaited& awaited, const nlohmann::json& status) {
     if (awaited.state == "parked") return !status["parked"].is_null();
     // An agent that still runs, but does not answer, is among the problems.
     if (awaited.state == "paused")
-        return status["phase"] == "paused" && status["members"].empty() &&
-               status["problems"].empty();
+        return status["desired"] == 0 && status["members"].empty() && status["problems"].empty();
     return status["phase"] == awaited.state;
 }
 
@@ -88,27 +113,24 @@ Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout) 
 }
 
 Exit await(Target& target, const Awaited& awaited, Span timeout) {
-    Progress progress;
-    const auto began = Clock::now();
-    const auto deadline = began + std::chrono::microseconds(timeout.us);
-    const auto& home = target.home();
-    for (;;) {
-        const auto status = target.status();
-        if (status && has_come(awaited, *status)) return Exit::ok;
-        if (home && !running_up(*home))
-            return fail(Exit::unreachable,
-                        home->root().string() +
-                            ": the cluster is no longer running; start it with quorate up");
-        if (status) progress.show(target, *status);
-        // An API server that fails for a moment does not end the wait.
-        if (Clock::now() >= deadline)
-            return status ? did_not_come(target, awaited, *status, timeout)
-                          : target.print_failure(status.error());
-        // A short wait must not end a whole period late.
-        const auto pause =
-            std::clamp<Clock::duration>((Clock::now() - began) / 50, look_period / 10, look_period);
-        std::this_thread::sleep_for(home ? pause : kubectl_period);
+    Progress progress(std::cerr);
+    Polling polling(target, timeout);
+    // An API server that fails for a moment does not end the wait.
+    Result<nlohmann::json> status = unavailable("no agent answers", "");
+    while (polling.next()) {
+        status = target.status();
+        if (!status) continue;
+        if (has_come(awaited, *status)) return Exit::ok;
+        const auto operation = agent::operation_in((*status)["operation"]);
+        if (operation && !has_ended(operation->operation)) progress.show_step(*operation);
+        progress.show_problems(target, *status);
     }
+    if (polling.cluster_has_stopped())
+        return fail(Exit::unreachable,
+                    target.home()->root().string() +
+                        ": the cluster is no longer running; start it with quorate up");
+    return status ? did_not_come(target, awaited, *status, timeout)
+                  : target.print_failure(status.error());
 }
 
 }  // namespace quorate::cli

@@ -4,9 +4,12 @@
 #include <chrono>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <ostream>
+#include <set>
 #include <string>
 
 #include "adapters/places/machine/layout.hpp"
+#include "adapters/status/operation_report.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
 
@@ -17,6 +20,41 @@ inline constexpr std::chrono::milliseconds look_period{200};
 inline constexpr std::chrono::milliseconds kubectl_period{1000};  // starts a kubectl for each pod
 
 class Target;
+
+// Paces a loop that asks the agents until a deadline.
+//
+//     for (Polling polling(target, timeout); polling.next();) ...
+class Polling {
+  public:
+    Polling(const Target& target, Span timeout);
+    // True at once the first time, and later after a pause. False: the time is over, or
+    // cluster_has_stopped().
+    bool next();
+    void restart_timeout();
+    bool cluster_has_stopped() const;  // the `up` of the directory has ended
+
+  private:
+    const Target& target_;
+    Span timeout_;
+    std::optional<Instant> began_;
+};
+
+// Tells a person who waits what the cluster does, whenever that changes.
+class Progress {
+  public:
+    explicit Progress(std::ostream& steps);
+    void show_step(const agent::OperationReport& report);
+    // To stderr, and only after a few seconds: most problems pass sooner.
+    void show_problems(const Target& target, const nlohmann::json& status);
+
+  private:
+    std::ostream& steps_;
+    std::string last_step_;
+    Instant quiet_until_;
+    std::set<std::string> shown_;
+};
+
+void print_problems(const Target& target, nlohmann::json problems);  // to stderr
 
 struct Awaited {
     std::string state;  // steady, quorum-lost, parked, paused

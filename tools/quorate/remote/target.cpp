@@ -5,6 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/status/operation_json.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/kubernetes/restore_order.hpp"
@@ -24,6 +25,8 @@ std::vector<kubectl::Pod> replicas_at_hand(const machine::Layout& layout) {
             found.push_back({i, "replica " + std::to_string(i.value), nullptr});
     return found;
 }
+
+constexpr Span request_deadline = agent::request_patience + seconds(5);
 
 }  // namespace
 
@@ -80,6 +83,26 @@ std::vector<Reply> Target::ask(const kubectl::Words& in_pod, const Here& here) c
     for (auto& one : asked)
         replies.push_back(one.get());
     return replies;
+}
+
+Result<std::string> Target::relay(Ordinal agent, const char* option,
+                                  const std::string& value) const {
+    const std::string replica = std::to_string(agent.value);
+    for (const kubectl::Pod& pod : cluster_->pods())
+        if (pod.ordinal == agent)
+            return cluster_->exec(pod, {"quorate", "relay", "--replica", replica, option, value},
+                                  -1, request_deadline);
+    return unavailable("it has no pod", "replica " + replica);
+}
+
+Result<std::string> Target::request(Ordinal agent, const std::string& operation) const {
+    if (cluster_) return relay(agent, "--request", operation);
+    return api::Client(home_->socket(agent)).request_operation(operation, request_deadline);
+}
+
+Result<std::string> Target::cancel(Ordinal agent, OperationId operation) const {
+    if (cluster_) return relay(agent, "--cancel", std::to_string(operation.value));
+    return api::Client(home_->socket(agent)).cancel_operation(operation, request_deadline);
 }
 
 nlohmann::json Target::picture() const {

@@ -39,6 +39,11 @@ class Target {
     using Here = std::function<Result<std::string>(const machine::Layout&, Ordinal)>;
     std::vector<Reply> ask(const kubectl::Words& in_pod, const Here& here) const;
 
+    // Hands a request (adapters/status/operation_json.hpp) or a cancellation to one agent. Returns
+    // its refusal; empty: the record has it.
+    Result<std::string> request(Ordinal agent, const std::string& operation) const;
+    Result<std::string> cancel(Ordinal agent, OperationId operation) const;
+
     // The merged status (merge.hpp) as it is now, also of pods that were created since `find`.
     Result<nlohmann::json> status();
     nlohmann::json picture() const;  // only through kubectl: kubectl/picture.hpp
@@ -51,6 +56,7 @@ class Target {
 
   private:
     explicit Target(kubectl::Cluster found) : cluster_(std::move(found)) {}
+    Result<std::string> relay(Ordinal agent, const char* option, const std::string& value) const;
 
     std::optional<machine::Layout> home_;
     std::optional<kubectl::Cluster> cluster_;

@@ -18,6 +18,8 @@ void add_down(const Verb& program);
 void add_scale(const Verb& program);
 void add_status(const Verb& program, Reach reach);
 void add_wait(const Verb& program, Reach reach);
+void add_abort(const Verb& parent, Reach reach);
+void add_relay(const Verb& program);
 void add_explain(const Verb& program, Reach reach);
 void add_report(const Verb& program, Reach reach);
 void add_log(const Verb& program, Reach reach);

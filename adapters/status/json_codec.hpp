@@ -1,0 +1,164 @@
+// Writes structs as JSON objects and reads them back, from one list of their fields:
+//
+//     template <>
+//     struct JsonFields<Parked> {
+//         static void of(auto& field, auto& x) { field("reason", x.reason); }
+//     };
+//
+// Reading never fails: a field that is missing or has another type keeps its default. So a report
+// of another release can be read, and a hostile one cannot throw.
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "core/base/ids.hpp"
+#include "core/base/instant.hpp"
+#include "core/base/names.hpp"
+
+namespace quorate::agent {
+
+template <class T>
+struct JsonFields;
+
+// Specialized for the types that are not written as objects.
+template <class T>
+struct JsonCodec {
+    static nlohmann::json write(const T& value) {
+        nlohmann::json json = nlohmann::json::object();
+        const auto field = [&]<class Field>(const char* key, const Field& one) {
+            json[key] = JsonCodec<Field>::write(one);
+        };
+        JsonFields<T>::of(field, value);
+        return json;
+    }
+    static void read(const nlohmann::json& json, T& value) {
+        const auto field = [&]<class Field>(const char* key, Field& one) {
+            if (const auto found = json.find(key); found != json.end())
+                JsonCodec<Field>::read(*found, one);
+        };
+        JsonFields<T>::of(field, value);
+    }
+};
+
+template <class T>
+nlohmann::json encoded(const T& value) {
+    return JsonCodec<T>::write(value);
+}
+template <class T>
+T decoded(const nlohmann::json& json) {
+    T value{};
+    JsonCodec<T>::read(json, value);
+    return value;
+}
+
+template <>
+struct JsonCodec<bool> {
+    static nlohmann::json write(bool value) { return value; }
+    static void read(const nlohmann::json& json, bool& value) {
+        if (json.is_boolean()) value = json.get<bool>();
+    }
+};
+
+template <std::integral T>
+struct JsonCodec<T> {
+    static nlohmann::json write(T value) { return value; }
+    static void read(const nlohmann::json& json, T& value) {
+        if (json.is_number_unsigned()) {
+            if (std::in_range<T>(json.get<std::uint64_t>())) value = json.get<T>();
+        } else if (json.is_number_integer() && std::in_range<T>(json.get<std::int64_t>())) {
+            value = json.get<T>();
+        }
+    }
+};
+
+template <>
+struct JsonCodec<std::string> {
+    static nlohmann::json write(const std::string& value) { return value; }
+    static void read(const nlohmann::json& json, std::string& value) {
+        if (json.is_string()) value = json.get<std::string>();
+    }
+};
+
+// "quorum-lost" for `quorum_lost`.
+template <class Enum>
+std::string word_for(Enum value) {
+    std::string word(name_of_enumerator(value));
+    std::ranges::replace(word, '_', '-');
+    return word;
+}
+
+template <class Enum>
+requires std::is_enum_v<Enum>
+struct JsonCodec<Enum> {
+    static nlohmann::json write(Enum value) { return word_for(value); }
+    static void read(const nlohmann::json& json, Enum& value) {
+        for (std::uint32_t i = 0; i < enumerators_of<Enum>(); ++i)
+            if (json == word_for(static_cast<Enum>(i))) value = static_cast<Enum>(i);
+    }
+};
+
+template <class Tag, class Rep>
+struct JsonCodec<Strong<Tag, Rep>> {
+    static nlohmann::json write(const Strong<Tag, Rep>& one) { return encoded(one.value); }
+    static void read(const nlohmann::json& json, Strong<Tag, Rep>& one) {
+        JsonCodec<Rep>::read(json, one.value);
+    }
+};
+
+// Ids of 64 bits are written in hexadecimal, because many readers of JSON round large numbers. No
+// id is the empty text.
+template <class Id>
+struct HexCodec {
+    static nlohmann::json write(Id id) { return id.value == 0 ? "" : hex(MemberId{id.value}); }
+    static void read(const nlohmann::json& json, Id& id) {
+        const auto text = decoded<std::string>(json);
+        std::from_chars(text.data(), text.data() + text.size(), id.value, 16);
+    }
+};
+template <>
+struct JsonCodec<MemberId> : HexCodec<MemberId> {};
+template <>
+struct JsonCodec<OperationId> : HexCodec<OperationId> {};
+
+// In microseconds since 1970.
+template <>
+struct JsonCodec<Instant> {
+    static nlohmann::json write(Instant at) { return at.us; }
+    static void read(const nlohmann::json& json, Instant& at) {
+        at.us = decoded<std::int64_t>(json);
+    }
+};
+
+template <class T>
+struct JsonCodec<std::optional<T>> {
+    static nlohmann::json write(const std::optional<T>& value) {
+        return value ? encoded(*value) : nlohmann::json();
+    }
+    static void read(const nlohmann::json& json, std::optional<T>& value) {
+        if (!json.is_null()) value = decoded<T>(json);
+    }
+};
+
+template <class T>
+struct JsonCodec<std::vector<T>> {
+    static nlohmann::json write(const std::vector<T>& values) {
+        nlohmann::json json = nlohmann::json::array();
+        for (const T& one : values)
+            json.push_back(encoded(one));
+        return json;
+    }
+    static void read(const nlohmann::json& json, std::vector<T>& values) {
+        if (!json.is_array()) return;
+        for (const nlohmann::json& one : json)
+            values.push_back(decoded<T>(one));
+    }
+};
+
+}  // namespace quorate::agent

@@ -1,0 +1,200 @@
+#include "tools/quorate/remote/operation.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <iostream>
+
+#include "adapters/base/random.hpp"
+#include "adapters/config/settings.hpp"
+#include "adapters/status/operation_json.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/last_words.hpp"
+#include "tools/quorate/remote/target.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using agent::OperationReport;
+
+// Longer than an agent tries to write a request to the record, and than a restart of all agents.
+constexpr Span handover_patience = seconds(60);
+
+std::optional<OperationReport> report_in(const nlohmann::json& status) {
+    return agent::operation_in(status["operation"]);
+}
+
+// The agents that answer, those of serving members first.
+std::vector<Ordinal> agents_to_ask(const nlohmann::json& status) {
+    std::vector<Ordinal> agents;
+    for (const bool ready : {true, false})
+        for (const nlohmann::json& member : status["members"])
+            if (member["agent_pid"].is_number() && member["ready"] == ready &&
+                member["phase"] != "stuck")
+                agents.push_back({member["ordinal"].get<std::uint32_t>()});
+    return agents;
+}
+
+// Asks one agent after the other until one has answered. Asking twice is asking once.
+Result<void> hand_over(Target& target, const std::function<Result<std::string>(Ordinal)>& ask,
+                       const std::function<bool(const OperationReport&)>& has_arrived) {
+    const std::string see_status = "; see " + target.command("status");
+    std::string silence;
+    std::size_t attempts = 0;
+    for (Polling polling(target, handover_patience); polling.next();) {
+        const auto status = target.status();
+        if (!status && status.error().kind == FailureKind::refused)
+            return tl::unexpected(status.error());
+        if (!status) continue;
+        if (const auto report = report_in(*status); report && has_arrived(*report)) return {};
+        const std::vector<Ordinal> agents = agents_to_ask(*status);
+        if (agents.empty() && (*status)["desired"] == 0 && attempts == 0)
+            return refused("the cluster is paused, so no agent runs; resume it first", "");
+        if (agents.empty()) continue;
+        const auto refusal = ask(agents[attempts++ % agents.size()]);
+        if (refusal && refusal->empty()) return {};
+        if (refusal) return refused(*refusal + see_status, "");
+        silence = text_of(refusal.error());
+    }
+    if (attempts == 0) return unavailable("no agent answers" + see_status, "");
+    return unknown("no agent has confirmed the request (" + silence + ")" + see_status, "");
+}
+
+std::string how_to_go_on(const Target& target) {
+    return "the agents go on; to follow: " + target.command("wait", " --for steady") +
+           "; to cancel: " + target.command("abort");
+}
+
+Exit report_unsuccessful(const Operation& operation) {
+    const std::string state = agent::is_restore(operation)
+                                  ? "the cluster keeps its former data"
+                                  : "the replicas keep their former configuration";
+    if (operation.failure.empty())
+        return fail(Exit::cancelled, operation.title + ": cancelled; " + state);
+    return fail(Exit::failed, operation.title + ": failed: " + operation.failure + "; " + state);
+}
+
+// What a watcher knows of one operation. It keeps the report of the newest record, because the
+// agent that made it may be the next one to restart.
+class Watched {
+  public:
+    explicit Watched(OperationId id) : id_(id) {}
+
+    void see(const nlohmann::json& status) {
+        const auto report = report_in(status);
+        if (!report || has_ended()) return;
+        const auto revision = status["operation"].value("record_revision", std::uint64_t{0});
+        if (revision < revision_) return;
+        if (report->operation.id == id_) {
+            report_ = report;
+            revision_ = revision;
+        } else if (report_) {
+            is_replaced_ = true;
+        }
+    }
+
+    const std::optional<OperationReport>& report() const { return report_; }
+    bool has_ended() const { return report_ && quorate::has_ended(report_->operation); }
+    // Grows with each step.
+    std::pair<OperationStage, std::uint32_t> position() const {
+        if (!report_) return {};
+        return {report_->operation.stage, report_->done};
+    }
+    bool is_replaced() const { return is_replaced_; }
+
+  private:
+    OperationId id_;
+    std::optional<OperationReport> report_;
+    std::uint64_t revision_ = 0;
+    bool is_replaced_ = false;
+};
+
+bool has_settled(const Operation& done, const nlohmann::json& status) {
+    const auto* rollout = std::get_if<Rollout>(&done.what);
+    if (rollout != nullptr && rollout->only) return true;
+    // A later operation may keep the cluster busy.
+    const auto newest = report_in(status);
+    if (newest && newest->operation.id != done.id) return true;
+    return status["phase"] == "steady" || status["desired"] == 0;
+}
+
+}  // namespace
+
+OperationId new_operation_id() { return {random_number() | 1}; }
+
+Exit run_operation(Target& target, const Operation& request, Span timeout) {
+    {
+        const LastWords words("interrupted; the operation may have begun: see " +
+                              target.command("status"));
+        if (const auto requested = request_operation(target, request); !requested)
+            return target.print_failure(requested.error());
+    }
+    return watch_operation(target, request.id, timeout);
+}
+
+Result<void> request_operation(Target& target, const Operation& request) {
+    const std::string text = agent::request_text(request);
+    QUORATE_TRY(agent::request_in(text));
+    return hand_over(
+        target, [&](Ordinal agent) { return target.request(agent, text); },
+        [&](const OperationReport& report) { return report.operation.id == request.id; });
+}
+
+Exit watch_operation(Target& target, OperationId id, Span timeout) {
+    const LastWords words("stopped watching; " + how_to_go_on(target));
+    Watched watched(id);
+    Progress progress(std::cout);
+    Result<nlohmann::json> status = unavailable("no agent answers", "");
+    Polling polling(target, timeout);
+    while (polling.next()) {
+        status = target.status();
+        if (!status) continue;
+        const auto before = watched.position();
+        watched.see(*status);
+        if (watched.position() > before) polling.restart_timeout();
+        if (!watched.report()) continue;
+        const Operation& operation = watched.report()->operation;
+        const bool is_withdrawn = operation.stage == OperationStage::reverting
+                                      ? watched.is_replaced()
+                                      : operation.stage > OperationStage::done;
+        if (is_withdrawn) return report_unsuccessful(operation);
+        if (watched.is_replaced())
+            return fail(Exit::failed, operation.title +
+                                          ": has ended, but another operation began before its "
+                                          "result was seen; see " +
+                                          target.command("explain"));
+        progress.show_step(*watched.report());
+        if (watched.has_ended() && has_settled(operation, *status)) return Exit::ok;
+        progress.show_problems(target, *status);
+    }
+    if (polling.cluster_has_stopped())
+        return fail(Exit::unreachable,
+                    "the cluster is no longer running; an unfinished operation goes on after " +
+                        target.command("up"));
+    const std::string after = " after " + agent::to_text(timeout) + "; ";
+    const std::string title = watched.report() ? watched.report()->operation.title : "operation";
+    const Exit exit =
+        fail(status && !(*status)["parked"].is_null() ? Exit::refused : Exit::timed_out,
+             title + (watched.has_ended() ? ": done, but the cluster is not steady" + after +
+                                                "see " + target.command("status")
+                                          : ": not finished" + after + how_to_go_on(target)));
+    if (status) print_problems(target, (*status)["problems"]);
+    return exit;
+}
+
+Result<std::optional<Operation>> last_operation(Target& target) {
+    const nlohmann::json status = QUORATE_TRY(target.status());
+    if (const auto report = report_in(status)) return std::optional(report->operation);
+    if (status["phase"] == "unknown")
+        return unavailable("no agent answers; see " + target.command("status"), "");
+    return std::optional<Operation>();
+}
+
+Result<void> cancel_operation(Target& target, OperationId id) {
+    return hand_over(
+        target, [&](Ordinal agent) { return target.cancel(agent, id); },
+        [&](const OperationReport& report) {
+            return report.operation.id == id && report.operation.stage >= OperationStage::reverting;
+        });
+}
+
+}  // namespace quorate::cli
