@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cstddef>
-#include <cstring>
 
 #include "adapters/disk/bytes.hpp"
 
@@ -15,30 +14,6 @@ namespace quorate::disk {
 namespace {
 
 constexpr std::uint32_t castagnoli_reversed = 0x82F63B78;
-
-using Table = std::array<std::array<std::uint32_t, 256>, 8>;
-
-// tables[k][b]: the effect of byte b with k bytes after it. This allows eight bytes at a time, so
-// that a full WAL of several 64 MB segments takes a fraction of a second.
-constexpr Table make_tables() {
-    Table tables{};
-    for (std::uint32_t b = 0; b < 256; ++b) {
-        std::uint32_t crc = b;
-        for (int bit = 0; bit < 8; ++bit) {
-            crc = (crc >> 1) ^ ((crc & 1) != 0 ? castagnoli_reversed : 0);
-        }
-        tables[0][b] = crc;
-    }
-    for (std::size_t b = 0; b < 256; ++b) {
-        for (std::size_t k = 1; k < tables.size(); ++k) {
-            const std::uint32_t before = tables[k - 1][b];
-            tables[k][b] = (before >> 8) ^ tables[0][before & 0xFF];
-        }
-    }
-    return tables;
-}
-
-constexpr Table tables = make_tables();
 
 // A checksum is a polynomial over GF(2), whose highest bit is the coefficient of x^0. This
 // multiplies two of them, modulo that of CRC-32C.
@@ -67,15 +42,6 @@ bool has_crc_instructions() {
     return __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
 }
 
-// Takes all whole words off `bytes`.
-[[gnu::target("sse4.2")]] std::uint32_t add_words(std::uint64_t crc, std::string_view& bytes) {
-    for (std::uint64_t word = 0; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
-        std::memcpy(&word, bytes.data(), sizeof word);
-        crc = _mm_crc32_u64(crc, word);
-    }
-    return static_cast<std::uint32_t>(crc);
-}
-
 // As product(): the CRC instruction reduces the half with x^32 and above.
 [[gnu::target("sse4.2,pclmul")]] std::uint32_t fast_product(std::uint32_t a, std::uint32_t b) {
     const __m128i full = _mm_clmulepi64_si128(_mm_cvtsi64_si128(a), _mm_cvtsi64_si128(b), 0);
@@ -86,23 +52,6 @@ bool has_crc_instructions() {
 #endif
 
 }  // namespace
-
-std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes) {
-    crc = ~crc;
-#ifdef __x86_64__
-    if (has_crc_instructions()) crc = add_words(crc, bytes);
-#endif
-    while (bytes.size() >= 8) {
-        const std::uint64_t word = load_le64(bytes) ^ crc;
-        crc = 0;
-        for (std::size_t k = 0; k < 8; ++k)
-            crc ^= tables[7 - k][(word >> (8 * k)) & 0xFF];
-        bytes.remove_prefix(8);
-    }
-    for (const char c : bytes)
-        crc = (crc >> 8) ^ tables[0][(crc ^ byte_of(c)) & 0xFF];
-    return ~crc;
-}
 
 std::uint32_t crc32c_of_both(std::uint32_t first, std::uint32_t second, std::uint64_t size) {
     auto* multiply = product;

@@ -5,10 +5,9 @@
 #include <cstdint>
 #include <string_view>
 
-namespace quorate::disk {
+#include "core/wire/crc32c.hpp"
 
-// Continues from `crc`, the checksum of the bytes before; 0 at the beginning.
-std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes);
+namespace quorate::disk {
 
 // The checksum of two texts, one behind the other, from the checksum of each. `size`: of the
 // second.

@@ -59,7 +59,7 @@ std::optional<std::string_view> checked(std::string_view text) {
     const std::size_t before = text.rfind('\n', text.size() - 2);
     if (before == std::string_view::npos) return std::nullopt;
     const std::string_view body = text.substr(0, before + 1);
-    const std::string expected = std::string(checksum_name) + hex(crc32c(0, body)) + "\n";
+    const std::string expected = std::string(checksum_name) + hex(wire::crc32c(body)) + "\n";
     if (text.substr(before + 1) != expected) return std::nullopt;
     return body;
 }
@@ -111,7 +111,7 @@ std::string identity_text(const VolumeIdentity& identity) {
     if (!identity.former.empty()) text += "\nformer-nonces" + nonces_text(identity.former);
     if (identity.record) text += "\nrecord " + in_one_line(*identity.record);
     text += "\n";
-    return text + std::string(checksum_name) + hex(crc32c(0, text)) + "\n";
+    return text + std::string(checksum_name) + hex(wire::crc32c(text)) + "\n";
 }
 
 std::optional<VolumeIdentity> parse_identity(std::string_view text) {

@@ -59,7 +59,7 @@ std::optional<UsableSnap> parse_snap_file(std::string_view bytes) {
         if (field.number == 2) data = field.bytes;
     }
     // A file without checksum counts as empty (snapshotter.go Read).
-    if (reader.malformed() || data.empty() || crc == 0 || crc32c(0, data) != crc) {
+    if (reader.malformed() || data.empty() || crc == 0 || wire::crc32c(data) != crc) {
         return std::nullopt;
     }
     return parse_snapshot(data);

@@ -182,7 +182,7 @@ class Folder {
             if (good) crc_ = record.crc;
             return good ? Checksum::good : Checksum::bad;
         }
-        const std::uint32_t chained = crc32c(crc_, record.data);
+        const std::uint32_t chained = wire::crc32c(record.data, crc_);
         if (chained != record.crc) return Checksum::bad;
         crc_ = chained;
         return Checksum::good;

@@ -44,7 +44,7 @@ std::string framed(const std::string& record) {
 
 // `crc`: of all records before; it then includes this one.
 std::string next_record(std::uint64_t type, const std::string& data, std::uint32_t& crc) {
-    crc = crc32c(crc, data);
+    crc = wire::crc32c(data, crc);
     return framed(proto_field(1, type) + proto_field(2, crc) + proto_field(3, data));
 }
 

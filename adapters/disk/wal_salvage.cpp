@@ -70,7 +70,7 @@ class LogSalvager {
     explicit LogSalvager(LogIndex after) : after_(after) { log_.committed = after; }
 
     void see(const FoundFrame& frame) {
-        const bool is_sound = frame.crc == crc32c(crc_, frame.data);
+        const bool is_sound = frame.crc == wire::crc32c(frame.data, crc_);
         // The next record is verified from the checksum that this one has stored. So one sound
         // record is lost after damage that has taken a stored checksum.
         crc_ = frame.crc;

@@ -3,17 +3,16 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 
 #include <algorithm>
 #include <array>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
-#include <limits>
 #include <list>
 #include <optional>
 #include <utility>
@@ -23,11 +22,12 @@
 namespace quorate::http {
 namespace {
 
-constexpr std::size_t head_bytes_max = 8 * 1024;
+namespace beast = boost::beast::http;
+
+constexpr std::uint32_t head_bytes_max = 8 * 1024;
 constexpr int drops_max = 16;  // reads of what a client sends after its answer
 constexpr Span pause_without_room = milliseconds(100);
 
-constexpr std::string_view end_of_head = "\r\n\r\n";
 constexpr std::string_view unix_scheme = "unix:";
 
 struct Place {
@@ -98,47 +98,48 @@ std::string number_in(const sockaddr_storage& address, socklen_t size) {
     return std::string(number.starts_with(mapped) ? number.substr(mapped.size()) : number);
 }
 
-// A length that cannot be read counts as too long.
-std::size_t length_of_body(std::string_view head) {
-    constexpr std::string_view name = "content-length:";
-    for (std::size_t at = 0; (at = head.find("\r\n", at)) != std::string_view::npos;) {
-        at += 2;
-        std::string_view line = head.substr(at, head.find("\r\n", at) - at);
-        if (::strncasecmp(line.data(), name.data(), std::min(line.size(), name.size())) != 0 ||
-            line.size() < name.size())
-            continue;
-        line.remove_prefix(std::min(line.find_first_not_of(" \t", name.size()), line.size()));
-        std::size_t length = 0;
-        const auto [rest, error] = std::from_chars(line.data(), line.data() + line.size(), length);
-        return error == std::errc() ? length : std::numeric_limits<std::size_t>::max();
+// Collects the bytes of one request.
+class RequestReader {
+  public:
+    explicit RequestReader(const Serving& serving) : serving_(serving) {
+        parser_.header_limit(head_bytes_max);
+        parser_.body_limit(serving.body_max);
     }
-    return 0;
-}
 
-// nullopt: the request is not complete yet. Of its head only the first line and the length of the
-// body are used [RFC 9112, 3 and 6].
-std::optional<Page> answer_to(std::string_view request, const Serving& serving, Call call) {
-    const std::size_t end = request.find(end_of_head);
-    if (end > head_bytes_max)
-        return request.size() <= head_bytes_max
-                   ? std::nullopt
-                   : std::optional(Page{431, "the request headers are too large\n"});
-    const std::string_view head = request.substr(0, end);
-    const std::size_t length = length_of_body(head);
-    if (length > serving.body_max)
-        return Page{
-            413, "the request body is limited to " + std::to_string(serving.body_max) + " bytes\n"};
-    call.body = request.substr(end + end_of_head.size());
-    if (call.body.size() < length) return std::nullopt;
-    call.body = call.body.substr(0, length);
-    call.method = head.substr(0, head.find(' '));
-    const std::string_view target = head.substr(std::min(head.size(), call.method.size() + 1));
-    call.path = target.substr(0, target.find_first_of(" ?\r"));
-    const bool served =
-        call.method == serving.method || (serving.method == "GET" && call.method == "HEAD");
-    return served ? serving.answer(call)
-                  : Page{405, "method not allowed; use " + serving.method + "\n"};
-}
+    // Takes what it can use off `received`. nullopt: the request is not complete yet.
+    std::optional<Page> answer(std::string& received, Call call) {
+        boost::system::error_code error;
+        while (!received.empty() && !parser_.is_done() && !error)
+            received.erase(0, parser_.put(boost::asio::buffer(received), error));
+        // Beast's limits do not cover the line before a chunk, or the fields after the last one.
+        if (error == beast::error::need_more && received.size() > head_bytes_max)
+            error = beast::error::header_limit;
+        if (error && error != beast::error::need_more) return refusal(error);
+        if (!parser_.is_done()) return std::nullopt;
+        const auto& request = parser_.get();
+        const std::string_view target = request.target();
+        call.method = request.method_string();
+        call.path = target.substr(0, target.find('?'));
+        call.body = request.body();
+        if (call.method == serving_.method || (serving_.method == "GET" && is_head()))
+            return serving_.answer(call);
+        return Page{405, "method not allowed; use " + serving_.method + "\n"};
+    }
+
+    bool is_head() const { return parser_.get().method() == beast::verb::head; }
+
+  private:
+    Page refusal(boost::system::error_code error) const {
+        if (error == beast::error::header_limit)
+            return {431, "the request headers are too large\n"};
+        if (error != beast::error::body_limit) return {400, "the request is not valid HTTP\n"};
+        return {413,
+                "the request body is limited to " + std::to_string(serving_.body_max) + " bytes\n"};
+    }
+
+    const Serving& serving_;
+    beast::request_parser<beast::string_body> parser_;
+};
 
 }  // namespace
 
@@ -173,6 +174,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         if (server->serving.tls && !tls) return end();
         stream.emplace(number, tls.get());
         limit.set(server->serving.patience, [this] { end(); });
+        request.emplace(server->serving);
         read();
     }
 
@@ -197,14 +199,14 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
     void read() {
         Moved moved = Moved::some;
         while ((moved = stream->read(text)) == Moved::some)
-            if (auto page = answer_to(text, server->serving, {{}, {}, {}, address, stream->tls()}))
+            if (auto page = request->answer(text, {{}, {}, {}, address, stream->tls()}))
                 return answer(*page);
         if (moved == Moved::ended) return part();
         await(moved, &Connection::read);
     }
 
     void answer(const Page& page) {
-        const bool without_body = text.starts_with("HEAD ");
+        const bool without_body = request->is_head();
         goes_on = page.status == 200 && server->serving.kept != Span{};
         text = "HTTP/1.1 " + std::to_string(page.status) + " \r\nContent-Type: " + page.type +
                "\r\nContent-Length: " + std::to_string(page.body.size()) +
@@ -222,6 +224,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         if (moved == Moved::ended || !goes_on) return part();
         if (!std::exchange(is_kept, true)) limit.set(server->serving.kept, [this] { end(); });
         text.clear();
+        request.emplace(server->serving);
         await(Moved::waits_to_read, &Connection::read);
     }
 
@@ -248,7 +251,8 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
     Timer limit;
     std::list<Connection*>::iterator place;
     std::optional<Stream> stream;
-    std::string text;  // the request, then its answer
+    std::optional<RequestReader> request;
+    std::string text;  // what the reader has not used yet, then the answer
     std::size_t written = 0;
     bool goes_on = false;  // after this answer
     bool is_kept = false;

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/spawn.hpp"
 
 namespace quorate::store {
 namespace {
@@ -44,33 +44,14 @@ struct ProgramFilter::Parts {
         program = command.front();
         if (!input.open() || !output.open() || !errors.open())
             return failed("create a communication channel", errno, program);
-        std::vector<char*> arguments;
-        for (const std::string& word : command)
-            arguments.push_back(const_cast<char*>(word.c_str()));  // posix_spawn wants it so
-        arguments.push_back(nullptr);
-        std::vector<char*> variables;
-        for (const std::string& variable : environment)
-            variables.push_back(const_cast<char*>(variable.c_str()));
-        for (char** own = environ; *own != nullptr; ++own) {
-            const std::string_view name(*own, std::strcspn(*own, "=") + 1);
-            if (std::none_of(environment.begin(), environment.end(),
-                             [&](const std::string& other) { return other.starts_with(name); }))
-                variables.push_back(*own);
-        }
-        variables.push_back(nullptr);
-        posix_spawn_file_actions_t actions;
-        ::posix_spawn_file_actions_init(&actions);
-        ::posix_spawn_file_actions_adddup2(&actions, input.programs->get(), STDIN_FILENO);
-        ::posix_spawn_file_actions_adddup2(&actions, output.programs->get(), STDOUT_FILENO);
-        ::posix_spawn_file_actions_adddup2(&actions, errors.programs->get(), STDERR_FILENO);
-        const int error = ::posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments.data(),
-                                         variables.data());
-        ::posix_spawn_file_actions_destroy(&actions);
-        if (error != 0) {
-            pid = 0;
-            return refused(std::string(std::strerror(error)) + "; install it, or put it in PATH",
-                           program);
-        }
+        const auto started = quorate::spawn({.command = command,
+                                             .input = input.programs->get(),
+                                             .output = output.programs->get(),
+                                             .errors = errors.programs->get(),
+                                             .variables = environment});
+        if (!started)
+            return refused(started.error().message() + "; install it, or put it in PATH", program);
+        pid = *started;
         for (Channel* channel : {&input, &output, &errors})
             channel->programs.reset();
         return {};

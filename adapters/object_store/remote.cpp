@@ -4,7 +4,6 @@
 #include "adapters/object_store/remote.hpp"
 
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/spawn.hpp"
 
 namespace quorate::store {
 namespace {
@@ -103,20 +103,14 @@ class RemoteStore final : public ObjectStore {
         const FileDescriptor theirs(ends[1]);
         ::setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &remote_silence_max,
                      sizeof remote_silence_max);
-        std::vector<char*> arguments;
-        for (std::string& word : command_)
-            arguments.push_back(word.data());
-        arguments.push_back(nullptr);
-        posix_spawn_file_actions_t actions;
-        ::posix_spawn_file_actions_init(&actions);
-        for (const int number : {STDIN_FILENO, STDOUT_FILENO})
-            ::posix_spawn_file_actions_adddup2(&actions, theirs.get(), number);
-        const int error =
-            ::posix_spawnp(&pid_, arguments.front(), &actions, nullptr, arguments.data(), environ);
-        ::posix_spawn_file_actions_destroy(&actions);
-        if (error == 0) return {};
-        socket_.reset();
-        return failed("start " + command_.front(), error, url_);
+        const auto pid =
+            spawn({.command = command_, .input = theirs.get(), .output = theirs.get()});
+        if (!pid) {
+            socket_.reset();
+            return failed("start " + command_.front(), pid.error().value(), url_);
+        }
+        pid_ = *pid;
+        return {};
     }
 
     void disconnect() {

@@ -85,7 +85,7 @@ void count_change(Comparison& comparison, std::string_view key, KeyChange::What 
 // The lease of a record and the checksum of its value: either may name the holder of a lock.
 using LockHolder = std::pair<std::int64_t, std::uint32_t>;
 LockHolder holder_of(std::string_view record) {
-    return {lease_of(record), disk::crc32c(0, user_value(record))};
+    return {lease_of(record), wire::crc32c(user_value(record))};
 }
 
 // The API server puts "k8s:enc:aescbc:v1:key1:" before what it encrypted
@@ -123,7 +123,7 @@ Result<void> each_record(const std::filesystem::path& db, const Visit& visit) {
 Result<std::vector<NewestRecords::Record>> live_records(const std::filesystem::path& db) {
     NewestRecords newest;
     auto read = each_record(db, [&](const RecordKey& key, std::string_view value) {
-        newest.add(key, value, disk::crc32c(0, value));
+        newest.add(key, value, wire::crc32c(value));
     });
     if (!read) return tl::unexpected(read.error());
     return std::move(newest).live();

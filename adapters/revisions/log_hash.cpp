@@ -33,7 +33,7 @@ class KeySet {
 void LogHash::add(const RecordKey& key, std::string_view record) {
     const std::string place = key.bytes();
     records_.push_back({disk::fnv1a64(user_key(record)), key.place.main,
-                        disk::crc32c(disk::crc32c(0, place), record),
+                        wire::crc32c(record, wire::crc32c(place)),
                         static_cast<std::uint32_t>(place.size() + record.size()), key.deletes});
 }
 
@@ -45,7 +45,7 @@ std::optional<std::uint32_t> LogHash::hash(Revision at, Revision compacted) cons
     if (compacted < forgotten_) return std::nullopt;
     const std::vector<bool> counts = counted(count_until(at), compacted);
     if (counts.empty()) return std::nullopt;
-    std::uint32_t sum = disk::crc32c(0, "key");
+    std::uint32_t sum = wire::crc32c("key");
     for (std::size_t i = 0; i < counts.size(); ++i)
         if (counts[i]) sum = disk::crc32c_of_both(sum, records_[i].checksum, records_[i].size);
     return sum;

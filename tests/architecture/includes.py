@@ -77,7 +77,9 @@ ONLY = [
      "RocksDB's headers stay in the journal"),
     (r"spdlog/", r"adapters/log/", "one place writes logs"),
     (r"curl/", r"adapters/(http|places/pod)/client\.cpp$", "one place sends HTTP requests, one calls the Kubernetes API"),
-    (r"boost/(asio|beast)", r"adapters/base/loop\.cpp$|tools/xv/proxies\.cpp$",
+    (r"boost/beast", r"adapters/http/server\.cpp$", "one place parses HTTP requests"),
+    (r"spawn\.h$", r"adapters/(base/spawn|process/\w+)\.cpp$", "adapters/base/spawn.hpp starts helper programs"),
+    (r"boost/asio", r"adapters/base/loop\.cpp$|tools/xv/proxies\.cpp$",
      "Asio takes seconds to compile: it stays behind adapters/base/loop.hpp"),
 ]
 

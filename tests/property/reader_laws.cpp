@@ -58,8 +58,8 @@ std::string any_bytes(int most) {
 RC_GTEST_PROP(Checksums, OfTwoTextsMakeThatOfBoth, ()) {
     const std::string first = any_bytes(40);
     const std::string second = any_bytes(400);
-    RC_ASSERT(disk::crc32c_of_both(disk::crc32c(0, first), disk::crc32c(0, second),
-                                   second.size()) == disk::crc32c(0, first + second));
+    RC_ASSERT(disk::crc32c_of_both(wire::crc32c(first), wire::crc32c(second), second.size()) ==
+              wire::crc32c(first + second));
 }
 
 // ---- the write-ahead log
@@ -221,7 +221,7 @@ RC_GTEST_PROP(SnapLaw, ASnapshotCountsOnlyWhenItIsWholeAndTheLogKnowsIt, ()) {
     const std::string data =
         disk::text(1, store) +
         disk::text(2, disk::number(2, position.index.value) + disk::number(3, position.term.value));
-    std::string bytes = disk::number(1, disk::crc32c(0, data)) + disk::text(2, data);
+    std::string bytes = disk::number(1, wire::crc32c(data)) + disk::text(2, data);
     const bool damaged = coin();
     if (damaged) bytes[bytes.find(store) + any_offset(store)] ^= static_cast<char>(1U << below(8));
     const bool known = coin();

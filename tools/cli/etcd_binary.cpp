@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +13,8 @@
 #include <sstream>
 #include <system_error>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/spawn.hpp"
 #include "adapters/process/classify.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/own_program.hpp"
@@ -50,33 +51,25 @@ Result<std::string> output_of(const fs::path& program, std::vector<std::string> 
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
         return refused(std::generic_category().message(errno), "pipe2");
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
-    std::string name = program.string();
-    std::vector<char*> arguments{name.data()};
-    for (std::string& word : words)
-        arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    pid_t pid = 0;
-    // No environment: ETCD_... variables of this shell do not apply to the agents.
-    char* environment[] = {nullptr};
-    const int error =
-        ::posix_spawn(&pid, program.c_str(), &actions, nullptr, arguments.data(), environment);
-    ::posix_spawn_file_actions_destroy(&actions);
+    const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    words.insert(words.begin(), fs::path(".") / program);  // never one from PATH
+    // The ETCD_... variables of this shell do not apply to the agents.
+    const auto pid = spawn({.command = words,
+                            .input = nothing.get(),
+                            .output = ends[1],
+                            .errors = ends[1],
+                            .inherits_variables = false});
     ::close(ends[1]);
-    if (error != 0) {
+    if (!pid) {
         ::close(ends[0]);
-        return refused("cannot be started (" + std::generic_category().message(error) +
+        return refused("cannot be started (" + pid.error().message() +
                            "); specify a working etcd with --etcd PATH",
                        program);
     }
     std::string output = read_all(ends[0]);
     ::close(ends[0]);
-    ::kill(pid, SIGKILL);  // its output is no longer needed
-    while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+    ::kill(*pid, SIGKILL);  // its output is no longer needed
+    while (::waitpid(*pid, nullptr, 0) < 0 && errno == EINTR) {
     }
     return output;
 }

@@ -123,7 +123,7 @@ std::string text(std::uint64_t field, const std::string& bytes) {
 }
 
 std::string framed_record(std::uint64_t type, const std::string& data, std::uint32_t& crc) {
-    crc = crc32c(crc, data);
+    crc = wire::crc32c(data, crc);
     return framed(number(1, type) + number(2, crc) + text(3, data));
 }
 

@@ -187,6 +187,38 @@ TEST_F(Crowded, PagesAreReadDuringAFlood) {
     flood.join();
 }
 
+class Hostile : public Crowded {
+  protected:
+    // The status of the answer to a request that begins with "GET /" and goes on like this.
+    std::string status_of(const std::string& rest) {
+        tcp::socket socket = connected();
+        boost::system::error_code closed;
+        std::string answer;
+        boost::asio::write(socket, boost::asio::buffer(rest), closed);
+        boost::asio::read(socket, boost::asio::dynamic_buffer(answer), closed);
+        return answer.substr(std::min(answer.size(), sizeof "HTTP/1.1"), 3);
+    }
+    const std::string chunked = " HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+};
+
+TEST_F(Hostile, WhatIsNotHttpIsRefused) { EXPECT_EQ(status_of(" SMTP\r\n\r\n"), "400"); }
+
+TEST_F(Hostile, ALengthThatIsNoNumberIsRefused) {
+    EXPECT_EQ(status_of(" HTTP/1.1\r\nContent-Length: -1\r\n\r\n"), "400");
+}
+
+TEST_F(Hostile, AHeadWithoutEndIsRefused) { EXPECT_EQ(status_of(std::string(9'000, 'x')), "431"); }
+
+TEST_F(Hostile, ALongBodyIsRefusedBeforeItArrives) {
+    EXPECT_EQ(status_of(" HTTP/1.1\r\nContent-Length: 1\r\n\r\n"), "413");
+}
+
+TEST_F(Hostile, ChunksCountAsBody) { EXPECT_EQ(status_of(chunked + "1\r\nx\r\n"), "413"); }
+
+TEST_F(Hostile, AChunkLineWithoutEndIsRefused) {
+    EXPECT_EQ(status_of(chunked + std::string(9'000, '0')), "431");
+}
+
 TEST_F(Served, ARequestThatDoesNotEndIsGivenUp) {
     serve([](std::string_view) { return Page{200, "ok\n"}; }, little);
     boost::asio::io_context clients;

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -13,6 +12,7 @@
 #include <csignal>
 #include <system_error>
 
+#include "adapters/base/spawn.hpp"
 #include "adapters/config/settings.hpp"
 
 namespace quorate::cli::kubectl {
@@ -87,28 +87,17 @@ Result<Ran> run(const Child& child, Span deadline) {
     const Memory err("err");
     if (in.fd() < 0 || out.fd() < 0 || err.fd() < 0 || !in.fill(child.input))
         return refused("cannot allocate memory for its output: " + last_error(), program);
-    std::vector<std::string> words = child.command;
-    std::vector<char*> arguments;
-    for (std::string& word : words)
-        arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, child.in >= 0 ? child.in : in.fd(), STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, child.out >= 0 ? child.out : out.fd(),
-                                       STDOUT_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, err.fd(), STDERR_FILENO);
-    pid_t pid = 0;
-    const int error =
-        ::posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments.data(), environ);
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0)
-        return refused("cannot be started (" + std::generic_category().message(error) +
+    const auto pid = spawn({.command = child.command,
+                            .input = child.in >= 0 ? child.in : in.fd(),
+                            .output = child.out >= 0 ? child.out : out.fd(),
+                            .errors = err.fd()});
+    if (!pid)
+        return refused("cannot be started (" + pid.error().message() +
                            "); specify a working kubectl with --kubectl PATH",
                        program);
-    const bool ended = ends_in_time(pid, deadline);
-    if (!ended) ::kill(pid, SIGKILL);
-    const int status = reap(pid);
+    const bool ended = ends_in_time(*pid, deadline);
+    if (!ended) ::kill(*pid, SIGKILL);
+    const int status = reap(*pid);
     if (!ended) return unavailable("timed out after " + agent::to_text(deadline), program);
     return Ran{status, out.content(), err.content()};
 }

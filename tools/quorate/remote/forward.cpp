@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 #include <chrono>
 #include <csignal>
 
+#include "adapters/base/spawn.hpp"
 #include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli::kubectl {
@@ -49,24 +49,13 @@ Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
         return refused("cannot create a pipe for its output", command.front());
-    std::vector<char*> arguments;
-    for (std::string& word : command)
-        arguments.push_back(word.data());
-    arguments.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    for (const int output : {STDOUT_FILENO, STDERR_FILENO})
-        ::posix_spawn_file_actions_adddup2(&actions, ends[1], output);
-    pid_t pid = 0;
-    const int error =
-        ::posix_spawnp(&pid, command.front().c_str(), &actions, nullptr, arguments.data(), environ);
-    ::posix_spawn_file_actions_destroy(&actions);
+    const auto pid = spawn({.command = command, .output = ends[1], .errors = ends[1]});
     ::close(ends[1]);
-    if (error != 0) {
+    if (!pid) {
         ::close(ends[0]);
         return refused("cannot be started", command.front());
     }
-    std::unique_ptr<Forward> forward(new Forward(pid, ends[0]));
+    std::unique_ptr<Forward> forward(new Forward(*pid, ends[0]));
     const std::string said = first_line(ends[0], deadline);
     forward->port_ = port_in(said);
     if (forward->port_ == 0) {

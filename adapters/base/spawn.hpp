@@ -1,0 +1,30 @@
+// Starts a helper program, such as age or kubectl, with its streams connected to the caller. A
+// program that an agent supervises is started by adapters/process/child.hpp instead.
+//
+//     const auto pid = spawn({.command = {"age", "--decrypt"}, .input = from, .output = to});
+#pragma once
+
+#include <sys/types.h>
+
+#include <string>
+#include <system_error>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace quorate {
+
+struct Spawning {
+    std::vector<std::string> command;  // a program without a slash is looked for in PATH
+    // File descriptors; -1 leaves the program the stream of this process.
+    int input = -1;
+    int output = -1;
+    int errors = -1;
+    std::vector<std::string> variables = {};  // NAME=VALUE; they replace those of this process
+    bool inherits_variables = true;
+};
+
+// The caller must wait for the process. The error is the system's, since only the caller knows what
+// a person can do about it.
+[[nodiscard]] tl::expected<pid_t, std::error_code> spawn(Spawning how);
+
+}  // namespace quorate
