@@ -1,0 +1,11 @@
+# One short round with given steps, and for a long run twenty random ones from a fresh seed. They run
+# alone: a round demands that no request fails, and other tests could starve its members.
+history = find_program('run')
+test('history', history,
+  args: ['-seed', '1', '-plan', 'kill-etcd@leader,partition@leader,restore'],
+  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
+  suite: 'history', is_parallel: false, timeout: 300)
+test('history-long', history,
+  args: ['-seed', '0', '-rounds', '20'],
+  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
+  suite: ['history', 'long'], is_parallel: false, timeout: 7200)
