@@ -181,8 +181,8 @@ std::optional<Reach> own_reach(const Facts& facts) {
     std::optional<Reach> reach = facts.reach;
     const bool went_back = reach && entry != nullptr &&
                            reach->last < known_position(facts, facts.settings.self, *entry);
-    const bool is_of_another = facts.disk && facts.disk->identity &&
-                               facts.disk->identity->ordinal != facts.settings.self;
+    const bool is_of_another =
+        facts.disk && facts.disk->identity && facts.disk->identity->ordinal != facts.settings.self;
     if (reach && (went_back || is_of_another)) reach->last = {};
     return reach;
 }

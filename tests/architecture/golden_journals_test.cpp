@@ -130,7 +130,8 @@ std::string line_of(const std::string& name, const Folded& folded) {
     std::string line = name + ": " + std::to_string(folded.records) + " records, " +
                        std::to_string(folded.same_decisions) + " with the same decision";
     if (folded.first_other) line += " (not " + std::to_string(*folded.first_other) + ")";
-    return line + ", " + std::to_string(folded.as_then) + " with the same state too, state " + digest;
+    return line + ", " + std::to_string(folded.as_then) + " with the same state too, state " +
+           digest;
 }
 
 std::vector<fs::path> journals_in(const fs::path& folder) {

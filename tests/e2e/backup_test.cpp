@@ -16,6 +16,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/record.hpp"
 #include "tests/e2e/support/cluster.hpp"
+#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -97,7 +98,7 @@ struct LongBackup : testing::Test {
 
     test::TempDir dir;
     Cluster cluster{{.replicas = 1, .set = {}}};
-    std::mt19937 random{std::random_device{}()};
+    std::mt19937 random{test::seed()};
 };
 
 TEST_F(LongBackup, KeepsEveryWriteThatIsOlderThanFiveSeconds) {

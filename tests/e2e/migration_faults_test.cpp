@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "tests/e2e/support/migration.hpp"
+#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -88,7 +89,7 @@ using LongMigrationKilled = MigrationUnderLoad;
 // Each kill hits the run that resumes after the last one.
 TEST_F(LongMigrationKilled, AgainAndAgainStillCompletes) {
     plan({.replicas = 3, .policy = "parallel", .set = {}});
-    std::mt19937 random{std::random_device{}()};
+    std::mt19937 random{test::seed()};
     for (unsigned kill = 1; kill <= 30 && migration_status(*cluster)["phase"] != "done"; ++kill) {
         start_apply();
         apply.resume();

@@ -12,6 +12,7 @@
 #include "tests/e2e/support/migration.hpp"
 #include "tests/support/databases.hpp"
 #include "tests/support/kine.hpp"
+#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -139,7 +140,7 @@ TEST(LongMigration, WhereverItIsKilledNothingIsLost) {
     const std::string key = "/registry/pods/counted";
     ASSERT_TRUE(kine.write(key, "put " + key + " 0"));
     const std::string source = "sqlite:" + (dir / "state.db").string();
-    std::mt19937 random{std::random_device{}()};
+    std::mt19937 random{test::seed()};
     auto cluster =
         std::make_unique<Cluster>(Cluster::Options{.replicas = 1, .policy = "parallel", .set = {}});
     int done = 0;

@@ -9,6 +9,7 @@ test('sim_lives', sim_tests, args: '--gtest_filter=Lives.*',
   env: {'QUORATE_WAIVERS': meson.current_source_dir() / 'coverage_waivers.txt',
     'QUORATE_COVERING_SEEDS': meson.current_source_dir() / 'covering_seeds.txt'},
   suite: 'property', priority: 2, timeout: 3600)
+test('sim_fresh_lives', sim_tests, args: '--gtest_filter=LongLives.*', suite: ['property', 'long'], timeout: 3600)
 
 # Each fault at each command of each reference, and in long runs each pair of a few of them.
 boundaries = 'Edges.*:Enumeration.*:Of/EveryBoundary.*'
@@ -20,7 +21,7 @@ test('sim_boundaries', sim_tests, args: '--gtest_filter=' + boundaries, env: bou
 test('sim_boundary_pairs', sim_tests, args: '--gtest_filter=' + pairs, env: boundaries_env,
   suite: ['property', 'long'], timeout: 10800)
 
-test('sim', sim_tests, args: '--gtest_filter=-Lives.*:' + boundaries + ':' + pairs, env: boundaries_env,
+test('sim', sim_tests, args: '--gtest_filter=-Lives.*:LongLives.*:' + boundaries + ':' + pairs, env: boundaries_env,
   suite: 'property', timeout: 900)
 
 test('sim_backups', executable('sim_backups', 'sim_backup_test.cpp',

@@ -23,7 +23,6 @@
 namespace quorate::sim {
 namespace {
 
-
 constexpr std::uint64_t lives = 50;
 
 std::string line(const std::string& what, std::uint64_t digest) {

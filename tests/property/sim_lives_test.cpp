@@ -48,12 +48,13 @@ std::uint64_t number_of_lives() {
     return is_set("QUORATE_LAW_CASES") ? 30 : 300;
 }
 
-// Other seeds in each run, which no earlier run has seen. A failure names its seed.
-TEST(Lives, OfFreshSeedsKeepTheInvariantsAndSettle) {
+// Other seeds in each run, which no earlier run has seen. A failure names its seed. Only a long run
+// takes them: the verdict of a short one must depend on the code alone.
+TEST(LongLives, OfFreshSeedsKeepTheInvariantsAndSettle) {
     const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
     const auto first = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count());
-    const std::uint64_t number = is_set("QUORATE_LAW_CASES") ? 10 : 100;
+    const std::uint64_t number = is_set("QUORATE_LAW_CASES") ? 100 : 2'000;
     std::cout << "quorate sim swarm --seeds " << first << ".." << first + number - 1 << std::endl;
     Lives lived;
     for (std::uint64_t seed = first; seed < first + number; ++seed)

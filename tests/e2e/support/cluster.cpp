@@ -38,6 +38,20 @@ void signal_if_running(pid_t pid, int signal) {
     if (pid > 0) ::kill(pid, signal);
 }
 
+// Lists the processes again until none is left: one of them may start another before it dies.
+bool kill_until_none(const std::function<std::vector<pid_t>()>& list) {
+    std::vector<pid_t> killed;
+    return eventually([&] {
+        const std::vector<pid_t> found = list();
+        for (const pid_t pid : found)
+            signal_if_running(pid, SIGKILL);
+        // A process loses its command line before it has closed its files.
+        killed.insert(killed.end(), found.begin(), found.end());
+        std::erase_if(killed, [](pid_t pid) { return !alive(pid); });
+        return found.empty() && killed.empty();
+    });
+}
+
 }  // namespace
 
 const xv::Release* etcd_release(std::string name) {
@@ -69,11 +83,8 @@ Cluster::Cluster(Options options)
 Cluster::~Cluster() { end_all(); }
 
 bool Cluster::end_all() {
-    up_.signal(SIGKILL);
-    for (const pid_t pid : processes_about(dir_.path()))
-        ::kill(pid, SIGKILL);
-    up_.await_exit();
-    return eventually([&] { return processes_about(dir_.path()).empty(); });
+    up_.kill();
+    return kill_until_none([&] { return processes_about(dir_.path()); });
 }
 
 void Cluster::start(const Words& more) {
@@ -329,16 +340,13 @@ void Cluster::kill_everything() {
 }
 
 void Cluster::while_dead(const std::vector<int>& ordinals, const std::function<void()>& change) {
-    std::vector<pid_t> pids;
-    for (const int ordinal : ordinals)
-        for (const pid_t pid : processes_of(ordinal))
-            pids.push_back(pid);
     // `up` is stopped, so that it starts nothing before the change is complete.
     up_.suspend();
-    for (const pid_t pid : pids)
-        ::kill(pid, SIGKILL);
-    const bool dead = eventually([&] {
-        return std::none_of(pids.begin(), pids.end(), [](pid_t pid) { return alive(pid); });
+    const bool dead = kill_until_none([&] {
+        std::vector<pid_t> pids;
+        for (const int ordinal : ordinals)
+            std::ranges::copy_if(processes_of(ordinal), std::back_inserter(pids), alive);
+        return pids;
     });
     if (dead) change();
     up_.resume();
