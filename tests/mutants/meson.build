@@ -1,5 +1,5 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
-# by a run of suite `mutants`. See CONTRIBUTING.md.
+# by a run of suite `mutants`. See docs/development/simulator.md.
 mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.

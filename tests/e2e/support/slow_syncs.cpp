@@ -1,5 +1,6 @@
-// Preloaded by hand to find races (CONTRIBUTING.md): each fsync and fdatasync first waits up to
-// QUORATE_SLOW_SYNC_MS milliseconds. etcd is not affected, because Go calls the kernel directly.
+// Preloaded by hand to find races (docs/development/testing.md): each fsync and fdatasync first
+// waits up to QUORATE_SLOW_SYNC_MS milliseconds. etcd is not affected, because Go calls the kernel
+// directly.
 #include <sys/syscall.h>
 #include <unistd.h>
 
