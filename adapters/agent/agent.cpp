@@ -43,6 +43,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/invariants.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/wire/digest.hpp"
 
@@ -192,9 +193,42 @@ class Agent {
         }
         if (auto* exited = std::get_if<EtcdExited>(&observation))
             health_.etcd_exited(engine_.state(), exited->exit);
+        if (const auto* seen = std::get_if<RecordSeen>(&observation))
+            if (seen->record && seen->record->operation) expect(*seen->record->operation);
+        if (const auto* requested = std::get_if<OperationRequested>(&observation))
+            expect(requested->operation);
         waiting_.push_back(std::move(observation));
         if (waiting_.size() > 1) return;  // already on its way
         loop_.post([this] { take(); });
+    }
+
+    // The core must doubt this replica's health before it learns of a rollout.
+    void expect(const Operation& operation) {
+        if (!std::holds_alternative<Rollout>(operation.what) || has_ended(operation) ||
+            std::exchange(expected_rollout_, operation.id) == operation.id)
+            return;
+        health_.check_anew();
+        report_health();
+    }
+
+    void report_health() {
+        const std::vector<Problem> all = problems();
+        const Problem* unready = first_unready(all);
+        std::string problem = unready != nullptr ? unready->what : health_.doubt(engine_.state());
+        if (std::exchange(health_problem_, problem) != problem)
+            post(HealthChecked{std::move(problem)});
+    }
+
+    void clean_up_after_rollout() {
+        const auto& record = engine_.state().facts.record;
+        if (!record || !record->operation || !has_ended(*record->operation)) return;
+        const OperationId id = record->operation->id;
+        if (std::exchange(ended_operation_, id) == id) return;
+        if (certificates_) certificates_->forget_ca_stage();
+        tasks_.run([&discard = config_.generation.discard, id] {
+            discard(id);
+            return std::function<void()>([] {});
+        });
     }
 
     // All waiting observations go into one batch with one sync.
@@ -214,6 +248,7 @@ class Agent {
         if (const auto note = journal_->keep(engine_.state()); !note.empty())
             log_->line(log::Level::warning, note);
         metrics_.state_is(engine_.state());
+        clean_up_after_rollout();
         publish();
         peers_.send_first_report();
     }
@@ -241,6 +276,7 @@ class Agent {
     }
 
     void publish() {
+        report_health();
         outbox_.former_data().others_serve(others_serve(engine_.state()));
         if (!expects_peers()) peer_reported_at_ = clock::since_boot();
         if (control_plane_) control_plane_->etcd_is(use_of_etcd());
@@ -256,11 +292,18 @@ class Agent {
                 .authority = store_->holder(),
                 .control_plane = control_plane_report(),
                 .etcd_trusts = outbox_.etcd_trusts(),
-                .certificate = certificates_ ? certificates_->warning() : std::string(),
+                .certificate = certificate_warning(),
                 .former_data = outbox_.former_data().found(),
                 .backup = backup_report(),
                 .problems = problems(),
                 .checked = health_.passed_at()};
+    }
+
+    std::string certificate_warning() const {
+        if (!certificates_) return {};
+        const std::string warning = certificates_->warning();
+        if (!warning.empty() || running_rollout(engine_.state().facts) != nullptr) return warning;
+        return certificates_->unfinished_rotation(outbox_.etcd_trusts());
     }
 
     BackupReport backup_report() const { return backup_ ? backup_->report() : BackupReport(); }
@@ -499,6 +542,9 @@ class Agent {
     std::unique_ptr<Service> service_;
     std::vector<Observation> waiting_;
     Announcer announcer_;
+    std::string health_problem_;  // as last posted
+    OperationId expected_rollout_;
+    OperationId ended_operation_;
     std::string last_step_;  // step_in()
     // Since boot: when another agent last reported, or when no report was expected.
     Instant peer_reported_at_ = clock::since_boot();

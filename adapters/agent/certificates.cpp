@@ -54,11 +54,16 @@ CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<s
 }
 
 // Another cluster's file, or one from before the authority was replaced.
-static bool authority_is_foreign(const std::filesystem::path& dir) {
+static bool ca_is_foreign(const std::filesystem::path& dir) {
     const auto listed = pki::list(dir);
     return listed && std::any_of(listed->begin(), listed->end(), [](const pki::Listed& one) {
                return one.file == "peer.crt" && one.signed_by.empty();
            });
+}
+
+static pki::Stage ca_stage_in(const std::filesystem::path& dir) {
+    const auto ca = pki::read_authority(dir);
+    return ca && *ca ? pki::stage_of(**ca) : pki::Stage::settled;
 }
 
 Certificates::Certificates(Loop& loop, Tasks& tasks, CertificatesSpec spec, Hooks hooks)
@@ -68,7 +73,13 @@ void Certificates::start() { check(); }
 
 void Certificates::check_soon() { next_at_ = std::min(next_at_, checked_at_ + after_refusal); }
 
+void Certificates::forget_ca_stage() {
+    ca_stage_.reset();
+    check_is_outdated_ = true;
+}
+
 void Certificates::check() {
+    check_is_outdated_ = false;
     tasks_.run([this, spec = spec_] {
         auto renewed = spec.renew();
         // A file that is replaced after this point is found by the next look at the stamps.
@@ -84,9 +95,11 @@ void Certificates::check() {
         }
         return std::function<void()>([this, renewed = std::move(renewed), found = std::move(found),
                                       stamped = std::move(stamped),
-                                      foreign = authority_is_foreign(spec.dir)] {
+                                      foreign = ca_is_foreign(spec.dir),
+                                      stage = ca_stage_in(spec.dir)] {
+            if (!check_is_outdated_) ca_stage_ = stage;
             stamps_ = stamped;
-            authority_is_foreign_ = foreign;
+            ca_is_foreign_ = foreign;
             checked(renewed, found);
         });
     });
@@ -122,7 +135,8 @@ void Certificates::glance_later() {
 void Certificates::glance() {
     const Span jump = jumps_.jumped();
     const bool jumped = std::max(jump, Span{-jump.us}) > jump_worth_a_check;
-    if (jumped || clock::since_boot() >= next_at_ || clock::wall() >= due_at_) return check();
+    if (jumped || check_is_outdated_ || clock::since_boot() >= next_at_ || clock::wall() >= due_at_)
+        return check();
     tasks_.run([this, spec = spec_] {
         return std::function<void()>([this, now = stamps_now(spec)] {
             if (now != stamps_) return check();
@@ -157,6 +171,19 @@ Problem Certificates::problem() const {
     return problem;
 }
 
+std::string Certificates::unfinished_rotation(const std::vector<std::string>& etcd_trusts) const {
+    const std::string command = "quorate certificates rotate --authority";
+    if (ca_stage_ == pki::Stage::next_is_trusted)
+        return "the CA rotation is unfinished, and the old CA still signs; continue it: " + command;
+    if (ca_stage_ == pki::Stage::next_signs)
+        return "the old CA is still trusted; once all clients have restarted with the new files, "
+               "run: " +
+               command + " --finish";
+    if (ca_stage_ == pki::Stage::settled && etcd_trusts.size() > 1)
+        return "etcd still trusts the old CA; finish the CA rotation: " + command + " --finish";
+    return {};
+}
+
 std::string Certificates::warning() const {
     // etcd reads its certificate at each handshake: without the files new connections fail.
     if (found_.size() < spec_.names.size() && !complained_.empty())
@@ -165,7 +192,7 @@ std::string Certificates::warning() const {
         std::min_element(found_.begin(), found_.end(),
                          [](const auto& a, const auto& b) { return a.second.end < b.second.end; });
     const Instant wall = clock::wall();
-    if (authority_is_foreign_)
+    if (ca_is_foreign_)
         return "ca.crt did not sign the certificates in its directory; restore the correct ca.crt";
     if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
     const Instant end = first->second.end;

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/log/log.hpp"
+#include "adapters/pki/authority.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/problem.hpp"
 #include "core/base/ids.hpp"
@@ -42,6 +44,9 @@ class Certificates {
     void start();
     // Checks them within seconds. Called when a connection was refused for an expired certificate.
     void check_soon();
+    // An operation has ended, and another agent may have advanced the CA. Checks within a second,
+    // and says nothing of a rotation until then.
+    void forget_ca_stage();
 
     // etcd's certificate has expired or is missing. Open connections continue; new ones are
     // refused.
@@ -49,6 +54,9 @@ class Certificates {
     // A warning about files that cannot be read or do not belong together, or about the first
     // certificate that ends within 30 days, with the next step. Empty: no warning.
     std::string warning() const;
+    // How to continue a CA rotation, for an etcd that trusts these fingerprints. Empty: none has
+    // begun.
+    std::string unfinished_rotation(const std::vector<std::string>& etcd_trusts) const;
     // The warning as the reason why the replica is not ready. Only if etcd_is_refused().
     Problem problem() const;
 
@@ -68,7 +76,9 @@ class Certificates {
     Instant checked_at_;             // since boot
     Instant next_at_;                // the same
     Instant due_at_;  // wall time; when the first one is due or ends after the last check
-    bool authority_is_foreign_ = false;
+    bool ca_is_foreign_ = false;
+    std::optional<pki::Stage> ca_stage_;
+    bool check_is_outdated_ = false;  // the last one began before forget_ca_stage()
     std::string complained_;
 };
 

@@ -8,6 +8,7 @@
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/status/causes.hpp"
+#include "core/rules/operations.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -17,6 +18,7 @@ constexpr std::int64_t probes_per_full_check = 5;
 constexpr std::int64_t probes_after_crashes = 10;
 // etcd is back within seconds, long before a person looks.
 constexpr Span oom_is_shown_for = hours(1);
+constexpr Span check_is_slow_after = seconds(2);
 constexpr Span connection_deadline = seconds(3);
 // One or two may fail on a busy machine, or while certificates are replaced.
 constexpr int failed_connections_max = 3;
@@ -52,6 +54,7 @@ std::string in_whole_seconds(Span span) {
 
 struct Health::Findings {
     Instant began;  // wall time
+    std::uint64_t round = 0;
     std::filesystem::path missing;
     std::filesystem::path open_db;
     // Only a full check finds these.
@@ -79,7 +82,7 @@ void Health::tick(const State& state, pid_t etcd) {
         if (*checking_for_ >= hangs_after)
             note(run_.storage, causes::disk_hangs(config_), clock::wall() - *checking_for_);
     } else if (etcd != 0) {
-        check(state.process.phase == ProcessPhase::serving);
+        check(state);
     } else {
         run_ = {};
     }
@@ -90,18 +93,21 @@ Bytes Health::allowed_memory() const {
     return limit ? limit->allowed : Bytes{};
 }
 
-void Health::check(bool has_served) {
+void Health::check(const State& state) {
     const Instant now = clock::since_boot();
-    const bool full = now >= run_.full_check_at || run_.storage || run_.failed_connections > 0;
+    const bool has_served = state.process.phase == ProcessPhase::serving;
+    const bool full = now >= run_.full_check_at || run_.storage || run_.failed_connections > 0 ||
+                      running_rollout(state.facts) != nullptr;
     if (full) {
         run_.full_check_at = now + config_.policy.probe_period * probes_per_full_check;
         oom_kills_before_ = std::exchange(oom_kills_, memory_.oom_kills());
     }
     checking_for_ = Span{};
-    tasks_.run([this, has_served, full, pid = run_.pid] {
+    tasks_.run([this, has_served, full, pid = run_.pid, round = round_] {
         const std::filesystem::path member = config_.paths.volume / "etcd" / "member";
         Findings found;
         found.began = clock::wall();
+        found.round = round;
         // An etcd that has not served yet may still be creating its files.
         if (has_served) found.missing = missing_in(member);
         if (!found.missing.empty()) found.open_db = process::deleted_but_open(pid, "db");
@@ -144,6 +150,7 @@ void Health::checked(const Findings& found) {
         run_.failed_connections = 0;
         run_.connections.reset();
         if (!run_.storage) run_.passed_at = found.began;
+        if (!run_.storage) passed_round_ = found.round;
         return;
     }
     // If the open connection does not serve either, the cause is not the new connection.
@@ -176,6 +183,12 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     if (!killed && state.process.phase != ProcessPhase::serving) return;
     crashes_.crashed(clock::since_boot());
     if (crashes_.crashes() == 1) first_crash_ = clock::wall();
+}
+
+std::string Health::doubt(const State& state) const {
+    if (passed_round_ != round_) return "it has not passed a health check yet";
+    const bool is_slow = checking_for_ && *checking_for_ >= check_is_slow_after;
+    return is_slow && running_rollout(state.facts) != nullptr ? "its health check is slow" : "";
 }
 
 std::vector<Problem> Health::problems(const State& state) const {

@@ -1,6 +1,7 @@
 // Checks what a probe over an open connection cannot show: that etcd accepts a new connection, that
 // its files exist, that its disk takes a write, and that it stays up. The findings decide readiness
-// and are reported to people. They never stop etcd or change the membership.
+// and are reported to people, and a rolling restart waits for them. They never stop etcd or change
+// the membership.
 #pragma once
 
 #include <optional>
@@ -29,7 +30,13 @@ class Health {
     // Call it before the core gets the exit. Adds the cause if the kernel knows it.
     void etcd_exited(const State& state, ChildExit& exit);
 
+    // A rolling restart begins. A disk that has just begun to hang looks healthy, so only a full
+    // check that begins after this call counts.
+    void check_anew() { ++round_; }
+
     std::vector<Problem> problems(const State& state) const;
+    // Why the absence of problems proves nothing for now; empty: it does.
+    std::string doubt(const State& state) const;
     // When the last full check began that found nothing; wall time. Zero: none for this etcd.
     Instant passed_at() const { return run_.passed_at; }
 
@@ -52,7 +59,7 @@ class Health {
     };
 
     Bytes allowed_memory() const;  // 0: no limit
-    void check(bool has_served);
+    void check(const State& state);
     void checked(const Findings& found);
 
     const AgentConfig& config_;
@@ -67,6 +74,8 @@ class Health {
     std::optional<Problem> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     Run run_;
+    std::uint64_t round_ = 0;         // counts the calls of check_anew()
+    std::uint64_t passed_round_ = 0;  // in which the last full check began that found nothing
     // How long the present check has taken. Counted in ticks, so that a machine that was suspended
     // does not blame its disk.
     std::optional<Span> checking_for_;

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/agent/etcd_start.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/clock/clock.hpp"
@@ -117,7 +118,7 @@ std::string locked_by(const disk::Volume& volume) {
     return holders.empty() ? "" : "locked by " + holders;
 }
 
-std::vector<std::string> authorities_of_etcd(const AgentConfig& config) {
+std::vector<std::string> trusted_cas_of(const AgentConfig& config) {
     if (!config.tls) return {};
     const auto text = read_file(config.paths.pki / "ca.crt");
     return text && *text ? pki::fingerprints_in(**text) : std::vector<std::string>();
@@ -332,7 +333,11 @@ struct Outbox::Execute {
     void operator()(const DiscardPreparedData& body) const {
         box.restorer_.discard(command.id, body);
     }
-    void operator()(const KeepGeneration&) const { unsupported(); }
+    void operator()(const KeepGeneration& body) const {
+        box.on_worker(command, [&keep = box.config_.generation.keep, body](CommandId id) {
+            return ended_with(id, keep(body.generation), Refusal::disk, Nothing{});
+        });
+    }
     void operator()(const ProbeReplicas& body) const { box.prober_.probe(body.replicas); }
     void operator()(const RunBackup& body) const { box.hooks_.run_backup(body.wanted); }
     void operator()(const AskPeers& body) const { box.hooks_.ask_peers(body.peers); }
@@ -340,9 +345,6 @@ struct Outbox::Execute {
     void operator()(const ExitAgent& body) const { box.hooks_.exit(body.reason); }
 
   private:
-    void unsupported() const {
-        box.ended({command.id, Refused{Refusal::not_possible, "this agent cannot do that"}, {}});
-    }
     template <class Ask>
     void under_lease(Ordinal via, Fence fence, Ask ask) const {
         auto* self = &box;
@@ -413,7 +415,11 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     }
     // Read before etcd reads it. If the file is replaced in between, the former CA is noted,
     // and etcd is restarted once more than necessary.
-    auto trusted = authorities_of_etcd(config_);
+    auto trusted = trusted_cas_of(config_);
+    const GenerationSpec& generation = config_.generation;
+    const EtcdStart started{generation.failure.empty() ? generation.id : OperationId{}, trusted};
+    if (const auto noted = note_etcd_start(config_.paths, started); !noted)
+        hooks_.log(noted.error().where + ": " + noted.error().what);
     auto child = process::Child::spawn(loop_, std::move(spec),
                                        [this](const ChildExit& exit) { etcd_exited(exit); });
     if (!child) {

@@ -60,6 +60,16 @@ struct RestoreSpec {
     std::filesystem::path beginning = {};
 };
 
+// The configuration of a rolling restart (core/model/operation.hpp), whose content the place keeps.
+struct GenerationSpec {
+    OperationId id;       // Settings::generation
+    std::string failure;  // Settings::generation_failure
+    // The command KeepGeneration. Called on a worker thread, like `discard`.
+    std::function<Result<void>(OperationId)> keep = [](OperationId) { return Result<void>(); };
+    // Deletes the content of a rollout that has ended.
+    std::function<void(OperationId)> discard = [](OperationId) {};
+};
+
 struct AgentConfig {
     std::string release = "unknown";  // of this program: version and commit
     Ordinal self;
@@ -74,6 +84,7 @@ struct AgentConfig {
     Policy policy;
     std::uint64_t journal_bytes_max = 64ULL << 20;
     Span desired_wait = seconds(20);  // Choices::desired_wait
+    GenerationSpec generation;
     std::optional<SideProgramSpec> control_plane;
     std::optional<BackupSpec> backup;
     RestoreSpec restore;

@@ -82,6 +82,8 @@ Settings settings_of(const AgentConfig& config) {
     settings.addresses = config.network.members;
     settings.begins_with = config.restore.begins_with;
     settings.backs_up = config.backup.has_value();
+    settings.generation = config.generation.id;
+    settings.generation_failure = config.generation.failure;
     return settings;
 }
 

@@ -21,9 +21,9 @@ constexpr Span span_max = hours(24 * 365);
 constexpr Bytes journal_least{std::uint64_t{1} << 20};  // a snapshot and a tail must fit
 
 using Arguments = std::vector<std::string>;
-using Field =
-    std::variant<Span Policy::*, Span Choices::*, std::uint32_t Choices::*, Bytes Choices::*,
-                 Arguments Choices::*, std::string Choices::*, PeersOver Choices::*>;
+using Field = std::variant<Span Policy::*, Span Choices::*, std::uint32_t Choices::*,
+                           Bytes Choices::*, Arguments Choices::*, std::string Choices::*,
+                           PeersOver Choices::*, std::optional<Bytes> Choices::*>;
 
 struct Key {
     const char* name;
@@ -63,6 +63,7 @@ constexpr Key keys[] = {
     {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "maximum delay before restarting an agent"},
     {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
     {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
+    {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
     {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
     {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
     {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
@@ -105,6 +106,13 @@ Result<void> put(Bytes& field, const Key& key, const std::string& value) {
     const Bytes size = *given;
     if (size < journal_least) return bad_value(key.name, value, "at least 1MiB");
     field = size;
+    return {};
+}
+
+Result<void> put(std::optional<Bytes>& field, const Key& key, const std::string& value) {
+    Bytes size;
+    if (!value.empty()) QUORATE_TRY(put(size, key, value));
+    field = value.empty() ? std::nullopt : std::optional(size);
     return {};
 }
 
@@ -158,6 +166,7 @@ Result<void> put(PeersOver& field, const Key& key, const std::string& value) {
 std::string text_of(Span span) { return to_text(span); }
 std::string text_of(std::uint32_t number) { return std::to_string(number); }
 std::string text_of(Bytes bytes) { return to_text(bytes); }
+std::string text_of(std::optional<Bytes> bytes) { return bytes ? to_text(*bytes) : ""; }
 std::string text_of(const std::string& text) { return text; }
 std::string text_of(const Arguments& arguments) {
     std::string text;
@@ -178,6 +187,7 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         auto operator()(Bytes Choices::*field) const { return use(choices.*field); }
         auto operator()(Arguments Choices::*field) const { return use(choices.*field); }
         auto operator()(std::string Choices::*field) const { return use(choices.*field); }
+        auto operator()(std::optional<Bytes> Choices::*field) const { return use(choices.*field); }
         auto operator()(PeersOver Choices::*field) const { return use(choices.*field); }
     };
     return std::visit(Visitor{choices, use}, key.field);
@@ -242,6 +252,13 @@ Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file) 
         if (auto done = set_entry(choices, file, entry.first, entry.second, seen); !done)
             return done;
     return {};
+}
+
+std::vector<std::string> extra_arguments_of(const Choices& choices) {
+    Arguments arguments = choices.etcd_arguments;
+    if (choices.quota)
+        arguments.push_back("--quota-backend-bytes=" + std::to_string(choices.quota->value));
+    return arguments;
 }
 
 Result<void> check_together(const Choices& choices) {

@@ -1,5 +1,5 @@
 // The settings that a person may change, by name: every timing of the policy and the few limits of
-// an agent, in one table of keys. `quorate up --set KEY=VALUE` and D/quorate.yaml use it, and
+// an agent, in one table of keys. `quorate set`, `up --set` and D/quorate.yaml use it, and
 // docs/reference/settings.md lists it. A wrong key or value is refused by name, before anything
 // starts.
 //
@@ -32,6 +32,7 @@ struct Choices {
     Span agent_backoff_max = seconds(10);
     std::uint32_t snapshot_count = 10'000;
     Bytes journal_bytes_max{std::uint64_t{64} << 20};
+    std::optional<Bytes> quota;  // absent: that of `etcd_arguments`, or else etcd's default
     std::vector<std::string> etcd_arguments;  // beside those that quorate manages
     std::string backup_store;                 // empty: no continuous backup
     std::string backup_schedule;              // empty: each day
@@ -55,6 +56,9 @@ Result<void> set(Choices& choices, const std::string& assignment);  // "KEY=VALU
 // A mapping of keys to plain values (for etcd_arguments also a list). A missing or empty file sets
 // nothing.
 Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file);
+
+// What etcd gets beside the flags that Quorate manages: `etcd_arguments`, and then the quota.
+std::vector<std::string> extra_arguments_of(const Choices& choices);
 
 // Refuses values that are valid one by one but not together.
 Result<void> check_together(const Choices& choices);

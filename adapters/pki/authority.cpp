@@ -59,6 +59,16 @@ tl::unexpected<Failure> not_now(const char* wanted) {
     return refused(std::string("is not ready for this rotation step; ") + wanted, the_authority);
 }
 
+Result<void> write_locked(const fs::path& dir, const Authority& authority) {
+    std::vector<Part> parts{{"crt", authority.certificates, 0644}, {"key", authority.key}};
+    if (authority.revision > 0)
+        parts.insert(parts.end(), {{"next.key", authority.next_key},
+                                   {"former.crt", authority.former},
+                                   {"former.key", authority.former_key},
+                                   {"revision", std::to_string(authority.revision) + "\n"}});
+    return replace_set(dir, "ca", parts);
+}
+
 }  // namespace
 
 Stage stage_of(const Authority& authority) {
@@ -142,13 +152,16 @@ Result<std::optional<Authority>> read_authority(const fs::path& dir) {
 Result<void> write_authority(const fs::path& dir, const Authority& authority) {
     const auto turn = take_turn(dir);
     if (!turn) return tl::unexpected(turn.error());
-    std::vector<Part> parts{{"crt", authority.certificates, 0644}, {"key", authority.key}};
-    if (authority.revision > 0)
-        parts.insert(parts.end(), {{"next.key", authority.next_key},
-                                   {"former.crt", authority.former},
-                                   {"former.key", authority.former_key},
-                                   {"revision", std::to_string(authority.revision) + "\n"}});
-    return replace_set(dir, "ca", parts);
+    return write_locked(dir, authority);
+}
+
+Result<void> replace_authority(const fs::path& dir, const Authority& before,
+                               const Authority& next) {
+    const auto turn = QUORATE_TRY(take_turn(dir));
+    const auto now = QUORATE_TRY(read_authority(dir));
+    if (now == next) return {};
+    if (now != before) return refused("another command has changed the CA; repeat this one", dir);
+    return write_locked(dir, next);
 }
 
 }  // namespace quorate::pki

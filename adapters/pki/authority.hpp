@@ -53,5 +53,8 @@ std::vector<std::string> fingerprints_in(const std::string& certificates);
 Result<std::optional<Authority>> read_authority(const std::filesystem::path& dir);
 // Replaces all files at once; durable when it returns. Creates the directory.
 Result<void> write_authority(const std::filesystem::path& dir, const Authority& authority);
+// The same for a step from `before`. Refused when another process has taken a different step.
+Result<void> replace_authority(const std::filesystem::path& dir, const Authority& before,
+                               const Authority& next);
 
 }  // namespace quorate::pki

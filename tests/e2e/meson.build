@@ -92,6 +92,18 @@ test('e2e-upgrade', e2e_tests,
   is_parallel: true,
   timeout: 1500)
 
+# The rolling restart of `set`, `upgrade` and the CA rotation.
+rollout_tests = executable('rollout', 'rollout_test.cpp',
+  include_directories: root, link_with: [e2e_support, adapters_pki], dependencies: [gtest_main_optimized, json, threads])
+foreach name, cases : {'rollout': '-Long*', 'rollout-long': 'Long*'}
+  test('e2e-' + name, rollout_tests,
+    suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
+    args: '--gtest_filter=' + cases,
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 2400)
+endforeach
+
 # Users, v2 keys and logs on every path by which data moves.
 whole_data = executable('whole_data', 'whole_data_test.cpp',
   include_directories: root, link_with: [e2e_support, adapters_agent], dependencies: [gtest_main_optimized, json, threads])

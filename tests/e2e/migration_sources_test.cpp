@@ -84,7 +84,7 @@ TEST_F(MigrationSources, ThePlanNamesTheClientsAndRefusesWhatCannotMove) {
     EXPECT_GT(planned["expected_duration_us"], planned["expected_stop_us"]);
 
     execute("UPDATE kine SET value = zeroblob(17000000)");
-    expect_refusal(cluster, "--set etcd_arguments=--quota-backend-bytes=");
+    expect_refusal(cluster, "quorate set quota=");
     execute(migration::insert(migration::unused_revision_key));
     expect_refusal(cluster, "rename or delete that key");
     fs::create_directories(data / "server/db/etcd/member");

@@ -23,15 +23,31 @@ struct Space : Lifecycle {
         return listed != nullptr && !listed->empty();
     }
     // Writes until etcd raises its alarm, at most 40 MiB. Returns the first number that failed.
-    int fill(const std::function<std::string(int)>& key, int from = 0) {
+    int fill(const std::function<std::string(int)>& key_of, int from = 0) {
         const auto client = cluster().serving_client();
         for (int i = from; i < from + 40; ++i) {
-            const auto put = client->put(key(i), std::string(value_bytes, 'x'), seconds(10));
+            const auto put = client->put(key_of(i), std::string(value_bytes, 'x'), seconds(10));
             const auto* refused = std::get_if<Refused>(&put);
             if (refused != nullptr && refused->refusal == Refusal::no_space) return i;
         }
         throw std::runtime_error("etcd took it all");
     }
+    // How much is needed when etcd first refuses depends on its pages. The space that a
+    // defragmentation frees is filled again.
+    nlohmann::json fill_until_parked() {
+        written = fill(key);
+        nlohmann::json parked;
+        cluster().await("a park", [&] {
+            const nlohmann::json now = cluster().status();
+            if (now.is_object() && now.contains("parked")) parked = now["parked"];
+            if (parked.is_null() && !alarm_stands()) written = fill(key, written);
+            return !parked.is_null();
+        });
+        return parked;
+    }
+    static std::string key(int i) { return "wanted/" + std::to_string(i); }
+
+    int written = 0;
 };
 
 TEST_F(Space, ADatabaseFullOfOldRevisionsGetsRoomAgain) {
@@ -46,17 +62,7 @@ TEST_F(Space, ADatabaseFullOfOldRevisionsGetsRoomAgain) {
 
 TEST_F(Space, ADatabaseFullOfWhatIsWantedParksUntilKeysAreDeleted) {
     form(small_quota());
-    const auto key = [](int i) { return "wanted/" + std::to_string(i); };
-    int written = fill(key);
-    // How much is needed when etcd first refuses depends on its pages. The space that a
-    // defragmentation frees is filled again.
-    nlohmann::json parked;
-    cluster().await("a park", [&] {
-        const nlohmann::json now = cluster().status();
-        if (now.is_object() && now.contains("parked")) parked = now["parked"];
-        if (parked.is_null() && !alarm_stands()) written = fill(key, written);
-        return !parked.is_null();
-    });
+    const nlohmann::json parked = fill_until_parked();
     EXPECT_NE(parked["reason"].get<std::string>().find("full"), std::string::npos) << parked;
     EXPECT_NE(parked["next_step"].get<std::string>().find("delete"), std::string::npos) << parked;
     EXPECT_TRUE(alarm_stands());
@@ -70,6 +76,17 @@ TEST_F(Space, ADatabaseFullOfWhatIsWantedParksUntilKeysAreDeleted) {
     cluster().await("an end of the alarm", [&] { return !alarm_stands(); });
     EXPECT_TRUE(writer().goes_on());
     cluster().await_steady(3);
+}
+
+using LongSpace = Space;
+
+TEST_F(LongSpace, AFullDatabaseTakesWritesAgainWithTheQuotaThatIsAdvised) {
+    form(small_quota());
+    EXPECT_NE(fill_until_parked().dump().find("quorate set quota=32MiB"), std::string::npos);
+    EXPECT_EQ(cluster().command({"set", "quota=2MiB"}).status, 2) << "less than the data";
+    const Ran raised = cluster().command({"set", "quota=32MiB"});
+    EXPECT_EQ(raised.status, 0) << raised.out << raised.err;
+    EXPECT_TRUE(writer().goes_on());
 }
 
 }  // namespace

@@ -374,10 +374,8 @@ TEST_F(Kubectl, StatusNamesTheMemoryLimitThatKillsEtcd) {
 TEST_F(Kubectl, TheAuthorityIsReplacedPodByPodWhileAClientWrites) {
     form();
     const Words ids = cluster().member_ids(3);
-    const std::string former = cluster().pod_uid(0);
     const std::string prepared = must_quorate({"certificates", "rotate", "q", "--authority"});
     EXPECT_TRUE(has(prepared, "--authority --finish")) << prepared;
-    EXPECT_NE(cluster().pod_uid(0), former) << "etcd reads ca.crt only when it starts";
     expect_writes_go_on();  // the writer's certificate is of the former authority
 
     write_with_a_new_certificate(3);

@@ -140,9 +140,8 @@ Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string
     for (std::string line; std::getline(lines, line);) {
         const ChildExit exit = process::classify({.status = 1}, {line});
         if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
-            return refused("etcd " + to_text(etcd.version) +
-                               " rejects these arguments: " + exit.last_line +
-                               "; correct the setting, then run quorate up with the new value",
+            return refused("etcd " + to_text(etcd.version) + " rejects these arguments: " +
+                               exit.last_line + "; correct the setting",
                            "etcd_arguments");
     }
     return {};

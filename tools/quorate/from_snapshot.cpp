@@ -460,7 +460,7 @@ Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const S
     place.etcd_version = etcd->version;
     if (setup.tls) place.pki = layout.pki();
     place.own = agent::members_on_one_machine(setup.port_base, setup.tls).front();
-    place.quota = agent::quota_in_force(setup.choices.etcd_arguments);
+    place.quota = agent::quota_in_force(agent::extra_arguments_of(setup.choices));
     return place;
 }
 

@@ -31,7 +31,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_migrate(program);
     add_config(program);
     add_sim(program);
-    add_upgrade(program);
+    add_upgrade(program, Reach::locally);
+    add_set(program, Reach::locally);
     add_certificates(program, Reach::locally);
     add_run(program);
     add_control_plane(program);

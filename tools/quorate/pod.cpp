@@ -35,6 +35,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migrate_in_pod.hpp"
 #include "tools/quorate/ordered_restore.hpp"
+#include "tools/quorate/rollout/in_pod.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -314,6 +315,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         const auto& etcd = asked.get();
         if (!etcd) return static_cast<int>(fail(Exit::usage, etcd.error()));
         if (!ready) return static_cast<int>(fail(Exit::failed, ready.error()));
+        choose_generation_in_pod(agent, *store, client, pod->names);
         // Only from here on: a client's Secret must not keep etcd from starting.
         keep_client_secrets(client, pod->names, config_file.parent_path() / "clients",
                             *agent.certificates);

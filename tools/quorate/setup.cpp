@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/config/etcd_arguments.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
@@ -21,6 +22,36 @@ Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
 const std::filesystem::path& etcd_of(const Setup& setup, Ordinal ordinal) {
     const auto found = setup.etcd_of.find(ordinal.value);
     return found == setup.etcd_of.end() ? setup.etcd : found->second;
+}
+
+Result<Assignments> parse_assignments(const std::vector<std::string>& words) {
+    Assignments all;
+    std::string for_etcd;
+    for (const std::string& assignment : words) {
+        agent::Choices parsed;
+        QUORATE_TRY(agent::set(parsed, assignment));
+        for (const std::string& word : parsed.etcd_arguments)
+            for_etcd += (for_etcd.empty() ? "" : " ") + word;
+        const std::string key = assignment.substr(0, assignment.find('='));
+        all[key] = key == "etcd_arguments" ? for_etcd : assignment.substr(key.size() + 1);
+    }
+    return all;
+}
+
+Result<void> check_choices(const agent::Choices& choices) {
+    QUORATE_TRY(agent::check_together(choices));
+    if (auto extra = agent::check_extra_arguments(choices.etcd_arguments); !extra)
+        return refused(extra.error().what, "etcd_arguments");
+    return {};
+}
+
+Result<void> check_quota_is_named_once(const Assignments& given, const agent::Choices& choices) {
+    if (!given.contains("etcd_arguments") || given.contains("quota") || !choices.quota ||
+        !agent::named_quota(choices.etcd_arguments))
+        return {};
+    return refused("--quota-backend-bytes would have no effect beside quota=" +
+                       to_text(*choices.quota) + "; remove the flag, or add --unset quota",
+                   "etcd_arguments");
 }
 
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {

@@ -34,6 +34,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr auto lived_well = std::chrono::seconds(10);     // running this long resets the back-off
+constexpr auto started_well = std::chrono::seconds(1);    // a sooner exit is no planned restart
 constexpr auto ready_look = milliseconds(200);            // ordered: is the one before ready?
 constexpr auto slow_look = milliseconds(1'000);           // the delay when an inotify event is lost
 constexpr auto vote_look = std::chrono::seconds(1);       // is the member removed?
@@ -122,6 +123,11 @@ void Supervisor::read_desired() {
     hooks_.scaled(*desired_);
 }
 
+// `quorate set` changes the grace period and the back-off.
+void Supervisor::read_settings() {
+    if (const auto setup = read_setup(layout_.setup()); setup && *setup) setup_ = **setup;
+}
+
 void Supervisor::take_signals() {
     signalfd_siginfo info{};
     while (::read(signals_, &info, sizeof info) == sizeof info) {
@@ -163,6 +169,11 @@ void Supervisor::ended(std::uint32_t ordinal, int status) {
         slot.created = false;
         slot.backoff = {};
         hooks_.print_line(name + (status == 0 ? "has exited" : how_it_ended(status)));
+        return;
+    }
+    if (status == 0 && now - slot.started_at >= started_well) {
+        slot.restart_at = now;
+        hooks_.print_line(name + "has exited; restarting");
         return;
     }
     const Clock::duration least = chrono_of(setup_.choices.agent_backoff_min);
@@ -337,6 +348,7 @@ void Supervisor::run() {
         if (stops_ > 0 && all_gone()) break;
         std::array<pollfd, 2> waiting{pollfd{signals_, POLLIN, 0}, pollfd{changes_, POLLIN, 0}};
         ::poll(waiting.data(), waiting.size(), wait_ms());
+        if (waiting[1].revents != 0) read_settings();
         char drained[4096];
         while (::read(changes_, drained, sizeof drained) > 0) {
         }

@@ -1,8 +1,8 @@
 // Does the work of a StatefulSet controller and a kubelet on one machine: it runs one agent process
-// for each desired replica. It starts missing agents, restarts agents that ended, with a back-off,
-// and stops surplus agents, with SIGTERM first and SIGKILL after the grace period. It reads the
-// desired replicas from cluster/desired.json as soon as that file changes. It never waits for
-// changes of membership, which the agents make.
+// for each desired replica. It starts missing agents, restarts agents that ended (with a back-off
+// unless they decided to), and stops surplus agents, with SIGTERM first and SIGKILL after the grace
+// period. It reads the desired replicas from cluster/desired.json as soon as that file changes. It
+// never waits for changes of membership, which the agents make.
 //
 // A surplus replica that is still a voter runs until its member is removed, and `up` starts such a
 // replica too: the removal needs a quorum, which may need its vote.
@@ -59,6 +59,7 @@ class Supervisor {
     };
 
     void read_desired();
+    void read_settings();
     void take_signals();
     void reap();
     void ended(std::uint32_t ordinal, int status);

@@ -52,6 +52,7 @@ struct Elsewhere {
 constexpr Elsewhere settings_elsewhere[] = {
     {"snapshot_count", "set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
+    {"quota", "it follows from the size of the volume, or from --quota-backend-bytes in extraArgs"},
     {"peers_over", "agents in pods always use tcp; remove this setting"},
     {"grace_period", "the pod's terminationGracePeriodSeconds sets this; remove this setting"},
     {"backup_store", "use quorate.backup.store, with continuous: true"},

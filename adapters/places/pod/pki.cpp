@@ -8,6 +8,7 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/places/pod/store.hpp"
 
 namespace quorate::kube {
@@ -152,6 +153,20 @@ Result<void> take_authority(const Client& client, const Names& names, const fs::
     const auto own = pki::read_authority(dir);
     if (!own) return tl::unexpected(own.error());
     return take(dir, *own, **in_secret, resource);
+}
+
+Result<void> advance_ca_after(OperationId rollout, const Client& client, const Names& names,
+                              const fs::path& dir, Span deadline) {
+    const Resource resource = authority_secret_of(names);
+    const auto found = client.get(resource, Read::quorum, deadline);
+    const auto ca = QUORATE_TRY(authority_from(found, resource));
+    if (ca && pki::next_signs_after(rollout, *ca)) {
+        Json secret = found->body;
+        secret["data"] = data_of(QUORATE_TRY(pki::sign_by_next(*ca)));
+        const Answer written = QUORATE_TRY(client.replace(resource, secret, deadline));
+        if (!written.ok()) return tl::unexpected(failure_of(written, resource));
+    }
+    return take_authority(client, names, dir, deadline);
 }
 
 }  // namespace quorate::kube

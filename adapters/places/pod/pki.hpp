@@ -34,4 +34,9 @@ Result<void> ensure_authority(const Client& client, const Names& names,
 Result<void> take_authority(const Client& client, const Names& names,
                             const std::filesystem::path& dir, Span deadline = seconds(5));
 
+// As pki::advance_ca_after(), for the Secret and then for `dir`. Any number of agents may call it
+// at once.
+Result<void> advance_ca_after(OperationId rollout, const Client& client, const Names& names,
+                              const std::filesystem::path& dir, Span deadline = seconds(3));
+
 }  // namespace quorate::kube

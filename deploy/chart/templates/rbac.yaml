@@ -54,11 +54,11 @@ rules:
       - {{ $name }}-{{ $ordinal }}
       {{- end }}
     verbs: [patch]
-  # The CA that signs etcd's certificates.
+  # The CA that signs etcd's certificates. In a CA rotation, an agent makes the new CA sign.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-etcd-certs]
-    verbs: [get]
+    verbs: [get, update]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

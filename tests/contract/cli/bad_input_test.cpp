@@ -251,6 +251,7 @@ TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
     for (std::vector<std::string> words : {std::vector<std::string>{"up", "--detach"},
                                            {"scale", "1"},
                                            {"upgrade", "--etcd", "etcd"},
+                                           {"set", "quota=4GiB"},
                                            {"certificates", "rotate"},
                                            {"restore", "abort"},
                                            {"migrate", "abort"}}) {

@@ -57,7 +57,7 @@ TEST_F(CertificateVerbs, TheListSaysWhatThereIsAndWhatClientsNeed) {
     EXPECT_THAT(json.out, HasSubstr("\"authority\": \"settled\""));
 }
 
-TEST_F(CertificateVerbs, AnAuthorityIsReplacedInOneStepOrInTwo) {
+TEST_F(CertificateVerbs, TheCaIsReplacedInTwoSteps) {
     make(0);
     const std::string first = authority();
     const Ran prepared = quorate({"rotate", "--authority"});
@@ -66,11 +66,17 @@ TEST_F(CertificateVerbs, AnAuthorityIsReplacedInOneStepOrInTwo) {
     EXPECT_THAT(quorate({"list"}).out, HasSubstr("copies of the certificates now need"));
     EXPECT_THAT(test::text_of(pki / "ca.crt"), HasSubstr("-----END CERTIFICATE-----\n-----BEGIN"));
     EXPECT_EQ(quorate({"rotate", "--authority", "--finish"}).status, 0);
-    const std::string second = authority();
-    EXPECT_NE(second, first);
-    EXPECT_EQ(quorate({"rotate", "--authority", "--finish"}).status, 0);
-    EXPECT_NE(authority(), second);
+    EXPECT_NE(authority(), first);
     EXPECT_TRUE(pki::ensure_pki(pki, {"localhost"}));
+}
+
+TEST_F(CertificateVerbs, TheSecondStepAloneSaysWhomItWouldCutOff) {
+    make(0);
+    const std::string before = test::text_of(pki / "ca.crt");
+    const Ran finished = quorate({"rotate", "--authority", "--finish"});
+    EXPECT_EQ(finished.status, 5);
+    EXPECT_THAT(finished.err, HasSubstr("kube-apiserver"));
+    EXPECT_EQ(test::text_of(pki / "ca.crt"), before);
 }
 
 TEST_F(CertificateVerbs, AnExpiredAuthorityIsReplacedWithTheCommandThatNamesIt) {

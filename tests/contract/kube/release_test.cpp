@@ -154,7 +154,7 @@ TEST_F(ClientSecret, IsCreatedAndRenewedWithTheChartsRoleWhichOpensNoOtherSecret
     EXPECT_EQ(data_after(authority, hours(24) * 240, "unprivileged"), first);
     EXPECT_NE(data_after(authority, hours(24) * 245, "unprivileged")["tls.key"], first["tls.key"]);
     for (const Words& right : {Words{"get", "secret/q-client-other"}, Words{"list", "secrets"},
-                               Words{"update", "secret/q-etcd-certs"}})
+                               Words{"delete", "secret/q-etcd-certs"}})
         EXPECT_EQ(run({"kubectl", "auth", "can-i", right[0], right[1], "--as=unprivileged"}).out,
                   "no\n");
 }

@@ -41,15 +41,12 @@ struct Certificates : Lifecycle {
         flags.insert(flags.begin(), {"certificates", "rotate"});
         return cluster().command(flags);
     }
-    // Ends the rotation after it has restarted one of three members.
+    // Kills the command once it has made its request.
     void rotate_until_it_is_interrupted() {
-        const fs::path log = copies / "interrupted.log";
         Process interrupted({quorate_binary(), "certificates", "rotate", "--authority", "--dir",
                              cluster().layout().root()},
-                            log);
-        cluster().await("the first member that trusts both authorities",
-                        [&] { return text_of(log).find("is serving again") != std::string::npos; });
-        interrupted.kill();
+                            copies / "interrupted.log");
+        cluster().await("the request", [&] { return cluster().record().operation.has_value(); });
     }
     // Refused connections because of a certificate, in the logs of etcds and agents.
     std::string refusals() {

@@ -206,10 +206,11 @@ TEST(HealthWithoutTls, AMemberThatDeniesItsAgentIsNotTakenForOneThatIsDown) {
         const nlohmann::json member = cluster.member(0);
         return member.is_object() && member["denies_agent"] == true && member["ready"] == false;
     });
+    const pid_t etcd = cluster.etcd_pid(0);
     const Ran upgrade =
-        cluster.command({"upgrade", "--etcd", cluster.etcd(), "--replica", "0", "--timeout", "1s"});
+        cluster.command({"upgrade", "--etcd", cluster.etcd(), "--replica", "0", "--timeout", "3s"});
     EXPECT_NE(upgrade.status, 0);
-    EXPECT_EQ(upgrade.out, "") << "nothing is restarted";
+    EXPECT_EQ(cluster.etcd_pid(0), etcd) << "nothing is restarted";
 }
 
 TEST_F(Health, TheOnlyMemberIsNotRebuiltWhileItsEtcdIsSilent) {
@@ -247,8 +248,8 @@ TEST_F(HealthOfUpgrades, ABadArgumentIsNamedInEtcdsWords) {
 
     // etcd reads this value only when it starts its server.
     const Ran started = upgrade_with("--auto-compaction-retention=soon");
-    EXPECT_EQ(started.status, 5);
-    for (const char* words : {"soon", "is serving with its previous etcd again"})
+    EXPECT_EQ(started.status, 1);
+    for (const char* words : {"soon", "former configuration"})
         EXPECT_NE(started.err.find(words), std::string::npos) << started.err;
     cluster().await_steady(1);
 }
@@ -385,12 +386,12 @@ TEST_F(StalledDisk, OfAMemberThatTheQuorumNeedsIsNoReasonToRestartIt) {
     });
     const Ran upgrade = cluster().command(
         {"upgrade", "--etcd", cluster().etcd(), "--replica", "2", "--timeout", "1s"});
-    EXPECT_NE(upgrade.err.find("replica 2 was not restarted"), std::string::npos) << upgrade.err;
+    EXPECT_NE(upgrade.status, 0);
+    EXPECT_EQ(cluster().agent_pid(2), agent);
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     for (const pid_t pid : stopped)
         ::kill(pid, SIGCONT);
     cluster().await_steady(3);
-    EXPECT_EQ(cluster().agent_pid(2), agent);
 }
 
 using FailingDisk = FrozenDisk;

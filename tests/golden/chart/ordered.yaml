@@ -198,11 +198,11 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The CA that signs etcd's certificates.
+  # The CA that signs etcd's certificates. In a CA rotation, an agent makes the new CA sign.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]
-    verbs: [get]
+    verbs: [get, update]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

@@ -78,6 +78,7 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
         const std::string other = key.key == "etcd_arguments"      ? "--a=1 --b=2"
                                   : key.key == "snapshot_count"    ? "77"
                                   : key.key == "journal_bytes_max" ? "3MiB"
+                                  : key.key == "quota"             ? "4GiB"
                                   : key.key == "peers_over"        ? "tcp"
                                   : key.key == "backup_store"      ? "file:///backup"
                                                                    : "777ms";

@@ -28,6 +28,8 @@ void add_verbs(const Verb& program) {
     kubectl::add_snapshot(program);
     kubectl::add_restore(program);
     add_certificates(program, Reach::by_kubectl);
+    add_upgrade(program, Reach::by_kubectl);
+    add_set(program, Reach::by_kubectl);
     add_version(program);
 }
 

@@ -117,13 +117,13 @@ Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& tria
     if (!*setup || !*desired) return refused("is not set up; run quorate up", layout.root());
 
     const std::uint64_t size = trial.survey.size;
-    const std::uint64_t quota = agent::quota_in_force((*setup)->choices.etcd_arguments).value;
+    const std::uint64_t quota =
+        agent::quota_in_force(agent::extra_arguments_of((*setup)->choices)).value;
     if (size > quota)
         return refused("needs " + render_size(size) +
                            " in etcd, and the quota of the new cluster is " + render_size(quota) +
-                           "; stop the new cluster, and start it with --set "
-                           "etcd_arguments=--quota-backend-bytes=" +
-                           std::to_string(2 * size),
+                           "; raise it: quorate set quota=" + std::to_string((size >> 19) + 1) +
+                           "MiB" + in_dir(layout),
                        trial.source);
     Capacity capacity;
     capacity.replicas = (*desired)->replicas;

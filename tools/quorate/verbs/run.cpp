@@ -1,14 +1,17 @@
 // quorate run: runs one agent, as `quorate up` starts it, or in a pod. On one machine it uses the
-// settings that `up` wrote.
+// settings that `up` wrote, or those of a rolling restart that is under way.
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include "adapters/agent/agent.hpp"
+#include "adapters/agent/etcd_start.hpp"
 #include "adapters/agent/file_watch.hpp"
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/places/machine/record.hpp"
 #include "adapters/places/machine/sockets.hpp"
 #include "adapters/places/machine/store.hpp"
 #include "core/base/limits.hpp"
+#include "core/rules/operations.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/own_program.hpp"
@@ -16,7 +19,7 @@
 #include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/pod.hpp"
-#include "tools/quorate/setup.hpp"
+#include "tools/quorate/rollout/generations.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -63,29 +66,79 @@ agent::BackupSpec backup_on_one_machine(const machine::Layout& layout, Ordinal s
     return backup;
 }
 
+// An etcd that still runs decides. Otherwise the record does, and while that cannot be read, the
+// replica starts as it did last time.
+OperationId generation_of(const agent::AgentConfig& config, const machine::Layout& layout,
+                          bool tls) {
+    if (const auto running = agent::generation_of_running_etcd(config.paths)) return *running;
+    // The agent warns of a wrong signature when it reads the record itself.
+    const auto seal = tls ? machine::Seal(layout.pki(), [](const auto&) {}) : machine::Seal();
+    const auto record = machine::read_record(layout.record(), seal);
+    if (record && *record) return generation_to_start(**record, config.self);
+    return agent::last_etcd_start(config.paths).generation;
+}
+
+struct Start {
+    Setup setup;
+    EtcdBinary etcd;
+};
+
+// The generation is read before the kept Setup: it is deleted only after it has become part of
+// that.
+Result<Start> start_with(OperationId generation, const machine::Layout& layout, Ordinal self) {
+    SetupChange change;
+    if (generation != OperationId{}) change = QUORATE_TRY(read_generation(layout, generation));
+    const Setup kept = QUORATE_TRY(kept_setup(layout));
+    const Setup setup = QUORATE_TRY(with_change(kept, change));
+    // Reads the version again at every start: the package may have been upgraded since.
+    const EtcdBinary etcd = QUORATE_TRY(find_etcd(etcd_of(setup, self).string()));
+    return Start{setup, etcd};
+}
+
+// A generation that has served here, or whose etcd still runs, is not why an agent has ended.
+bool is_on_trial(const agent::AgentConfig& config, const machine::Layout& layout) {
+    const OperationId id = config.generation.id;
+    if (id == OperationId{} || agent::generation_of_running_etcd(config.paths)) return false;
+    const auto record = machine::read_record(layout.record());
+    const ReplicaEntry* entry = record && *record ? (*record)->replicas.find(config.self) : nullptr;
+    return entry == nullptr || entry->generation != id;
+}
+
 Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_t ordinal) {
-    if (auto sockets = machine::check_socket_directory(layout); !sockets)
-        return tl::unexpected(sockets.error());
-    auto setup = read_setup(layout.setup());
-    if (!setup) return tl::unexpected(setup.error());
-    if (!*setup)
+    QUORATE_TRY(machine::check_socket_directory(layout));
+    const auto kept = QUORATE_TRY(read_setup(layout.setup()));
+    if (!kept)
         return refused("there is no cluster; quorate up creates one and starts its agents",
                        layout.root());
-    // Reads the version again at every start: the package may have been upgraded since.
-    auto etcd = find_etcd(etcd_of(**setup, Ordinal{ordinal}).string());
-    if (!etcd) return tl::unexpected(etcd.error());
-    const agent::Choices& choices = (*setup)->choices;
     agent::AgentConfig config;
     config.release = release();
     config.self = Ordinal{ordinal};
     config.paths = agent::paths_on_one_machine(layout, config.self);
-    config.network = agent::network_on_one_machine((*setup)->port_base, (*setup)->tls, config.self,
-                                                   agents_of(layout, **setup));
-    config.etcd = etcd->path;
-    config.etcd_version = etcd->version;
-    config.tls = (*setup)->tls;
+    config.generation.id = generation_of(config, layout, kept->tls);
+    config.generation.keep = [layout](OperationId id) { return keep_generation(layout, id); };
+    config.generation.discard = [layout](OperationId id) { discard_generation(layout, id); };
+    auto start = start_with(config.generation.id, layout, config.self);
+    if (start && is_on_trial(config, layout))
+        if (auto counted = count_start(layout, config.generation.id, config.self); !counted)
+            start = tl::unexpected(counted.error());
+    if (!start && config.generation.id != OperationId{}) {
+        // The generation of a rollout that has ended is gone, and that is no failure.
+        if (unfinished_rollout(layout).value_or(Operation()).id == config.generation.id)
+            config.generation.failure = text_of(start.error());
+        else
+            config.generation.id = {};
+        start = start_with({}, layout, config.self);
+    }
+    if (!start) return tl::unexpected(start.error());
+    const Setup& setup = start->setup;
+    const agent::Choices& choices = setup.choices;
+    config.network = agent::network_on_one_machine(setup.port_base, setup.tls, config.self,
+                                                   agents_of(layout, setup));
+    config.etcd = start->etcd.path;
+    config.etcd_version = start->etcd.version;
+    config.tls = setup.tls;
     config.snapshot_count = choices.snapshot_count;
-    config.extra_arguments = choices.etcd_arguments;
+    config.extra_arguments = agent::extra_arguments_of(choices);
     config.policy = choices.policy;
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
@@ -111,7 +164,9 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
     const auto watch = [&store, shared = home_at(dir).cluster()](Loop& loop) {
         return std::make_unique<agent::FileWatch>(loop, store, shared);
     };
-    return static_cast<Exit>(agent::run_agent(*config, {store, watch}));
+    const auto exit = static_cast<Exit>(agent::run_agent(*config, {store, watch}));
+    if (exit == Exit::ok) forget_starts(home_at(dir), config->generation.id, config->self);
+    return exit;
 }
 
 }  // namespace

@@ -13,7 +13,6 @@
 #include <thread>
 
 #include "adapters/base/files.hpp"
-#include "adapters/config/etcd_arguments.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/peer/signed_report.hpp"
@@ -36,6 +35,7 @@
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/rollout/generations.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -84,7 +84,7 @@ Result<BackupPlan> settle_backup(const std::string& wanted, const machine::Layou
     return plan_backup(layout, change, before ? backup_change_of(before->choices) : BackupChange());
 }
 
-// Applies --unset and --set to the earlier assignments. Within one command, etcd_arguments add up.
+// Applies --unset and --set to the earlier assignments.
 Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all) {
     for (const std::string& key : arguments.unset)
         if (all.erase(key) == 0)
@@ -92,16 +92,10 @@ Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all
                                ? "use --set " + key + "=none instead"
                                : "\"" + key + "\" was not given with --set before",
                            "--unset");
-    std::string for_etcd;
-    for (const std::string& assignment : arguments.set) {
-        agent::Choices parsed;
-        if (auto done = agent::set(parsed, assignment); !done)
-            return refused(done.error().what, "--set");
-        for (const std::string& word : parsed.etcd_arguments)
-            for_etcd += (for_etcd.empty() ? "" : " ") + word;
-        const std::string key = assignment.substr(0, assignment.find('='));
-        all[key] = key == "etcd_arguments" ? for_etcd : assignment.substr(key.size() + 1);
-    }
+    const auto given = parse_assignments(arguments.set);
+    if (!given) return refused(given.error().what, "--set");
+    for (const auto& [key, value] : *given)
+        all[key] = value;
     return all;
 }
 
@@ -124,10 +118,7 @@ Result<agent::Choices> choices_of(const Assignments& assigned, const machine::La
     for (const auto& [key, value] : assigned)
         if (auto done = agent::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
-    if (auto together = agent::check_together(choices); !together)
-        return tl::unexpected(together.error());
-    if (auto extra = agent::check_extra_arguments(choices.etcd_arguments); !extra)
-        return refused(extra.error().what, "etcd_arguments");
+    QUORATE_TRY(check_choices(choices));
     return choices;
 }
 
@@ -222,11 +213,35 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (const auto moment = moment_of(arguments.moment); !moment)
         return tl::unexpected(moment.error());
     Source source = source_for(arguments, plan.layout);
-    source.quota = agent::quota_in_force(plan.setup.choices.etcd_arguments);
+    source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
     const auto size = check_source(source);
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
     return check_volumes_are_empty(plan.layout);
+}
+
+// A rolling restart goes on after `up`, and would override a third value of what it changes.
+Result<void> check_beside_rollout(const Plan& plan, const Setup& before) {
+    const auto rollout = unfinished_rollout(plan.layout);
+    if (!rollout || rollout->stage == OperationStage::reverting) return {};
+    const SetupChange change = read_generation(plan.layout, rollout->id).value_or(SetupChange());
+    const auto after = with_change(plan.setup, change);
+    const auto in_the_way = [&](const std::string& what) {
+        return refused("an unfinished operation changes this too (" + rollout->title +
+                           "); run quorate up without this change, then quorate wait or quorate "
+                           "abort",
+                       what);
+    };
+    if (!after) return in_the_way(after.error().where);
+    if (plan.setup.etcd != before.etcd && plan.setup.etcd != after->etcd && present(before.etcd))
+        return in_the_way("--etcd");
+    const auto old_keys = agent::keys_of(before.choices);
+    const auto new_keys = agent::keys_of(plan.setup.choices);
+    const auto final_keys = agent::keys_of(after->choices);
+    for (std::size_t i = 0; i < new_keys.size(); ++i)
+        if (new_keys[i].value != old_keys[i].value && new_keys[i].value != final_keys[i].value)
+            return in_the_way(new_keys[i].key);
+    return {};
 }
 
 // Makes all checks that are possible while another `up` may still run in the directory.
@@ -258,6 +273,7 @@ Result<Plan> plan(const UpArguments& arguments) {
     if (!assigned) return tl::unexpected(assigned.error());
     auto choices = choices_of(*assigned, plan.layout);
     if (!choices) return tl::unexpected(choices.error());
+    QUORATE_TRY(check_quota_is_named_once(*parse_assignments(arguments.set), *choices));
     plan.setup.choices = *choices;
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(*assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
@@ -285,6 +301,7 @@ Result<Plan> plan(const UpArguments& arguments) {
         return tl::unexpected(fine.error());
     plan.setup.etcd = etcd->path;
     if (arguments.etcd.empty() && *before) plan.setup.etcd_of = (*before)->etcd_of;
+    if (*before) QUORATE_TRY(check_beside_rollout(plan, **before));
     if (auto fine = check_space(plan.layout, plan.desired.replicas); !fine)
         return tl::unexpected(fine.error());
     if (auto fine = check_beginning(arguments, plan); !fine) return tl::unexpected(fine.error());
@@ -527,6 +544,9 @@ Exit up(const UpArguments& arguments) {
         warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
              std::to_string(replicas - 1) + "; an odd number is better");
     print_kept_settings(arguments, planned->setup.assigned);
+    if (const auto rollout = unfinished_rollout(layout))
+        std::cout << "an unfinished operation goes on: " << rollout->title
+                  << "; to cancel it: quorate abort" << in_dir(layout) << std::endl;
     block_signals();
     return arguments.detach ? detached(*planned, *held) : attached(*planned);
 }

@@ -1,0 +1,241 @@
+// The rolling restart behind `set`, `upgrade` and the CA rotation, while a client writes. It needs
+// no command once it is requested, and a configuration that does not start is taken back.
+#include <signal.h>
+
+#include <fstream>
+#include <random>
+#include <thread>
+
+#include "adapters/pki/authority.hpp"
+#include "tests/e2e/support/lifecycle.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+struct RollingRestart : Lifecycle {
+    using Words = Cluster::Words;
+
+    Cluster& form_of(int replicas) { return form({.replicas = replicas, .set = {}}); }
+
+    void must(const Words& words) {
+        const Ran ran = cluster().command(words);
+        ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
+    }
+    // Returns the running command once its request is in the record.
+    Process begin(Words words) {
+        const OperationId before = operation().id;
+        words.insert(words.begin(), quorate_binary());
+        words.insert(words.end(), {"--dir", cluster().layout().root()});
+        Process command(words, scratch / "command.log");
+        cluster().await("the request", [&] { return operation().id != before; });
+        return command;
+    }
+    Operation operation() { return cluster().record().operation.value_or(Operation()); }
+    OperationStage await_end(int replicas) {
+        cluster().await("the end of the operation", [&] { return has_ended(operation()); });
+        cluster().await_steady(replicas);
+        return operation().stage;
+    }
+    // Returns the first replica that has served with the new configuration.
+    int await_first_restart() {
+        int first = -1;
+        cluster().await("a restarted replica", [&] {
+            const ClusterRecord record = cluster().record();
+            for (const auto& [ordinal, entry] : record.replicas)
+                if (entry.generation == record.operation->id)
+                    first = static_cast<int>(ordinal.value);
+            return first >= 0;
+        });
+        return first;
+    }
+    // How many of these replicas run an etcd with this text in its command line.
+    int running_with(const std::string& text, int replicas) {
+        int count = 0;
+        for (int i = 0; i < replicas; ++i) {
+            pid_t pid = 0;
+            cluster().await("an etcd", [&] { return (pid = cluster().etcd_pid(i)) != 0; });
+            count += says(text_of("/proc/" + std::to_string(pid) + "/cmdline"), text) ? 1 : 0;
+        }
+        return count;
+    }
+    // An etcd program that runs this shell code first, unless it is asked for its version.
+    std::string etcd_after(const std::string& code) {
+        const std::filesystem::path script = scratch / "etcd";
+        std::ofstream(script) << "#!/bin/sh\nif [ $1 != --version ]; then\n"
+                              << code << "\nfi\nexec " << cluster().etcd().string() << " \"$@\"\n";
+        std::filesystem::permissions(script, std::filesystem::perms::owner_all);
+        return script;
+    }
+    std::string marked_etcd(int mark = 77) {
+        return etcd_after("set -- \"$@\" --max-wals=" + std::to_string(mark));
+    }
+    static bool says(const std::string& text, const std::string& part) {
+        return text.find(part) != std::string::npos;
+    }
+
+    TempDir scratch;
+};
+
+TEST_F(RollingRestart, MovesLeadershipOnce) {
+    form_of(3);
+    const Term before = cluster().serving_client()->status(seconds(10)).term;
+    must({"upgrade", "--etcd", marked_etcd()});
+    EXPECT_EQ(running_with("--max-wals=77", 3), 3);
+    EXPECT_EQ(cluster().serving_client()->status(seconds(10)).term.value, before.value + 1);
+}
+
+TEST_F(RollingRestart, EndsWithoutItsCommandAndDespiteAKilledAgent) {
+    form_of(3);
+    begin({"set", "snapshot_count=777"}).kill();
+    cluster().signal_agent(await_first_restart(), SIGKILL);
+    EXPECT_EQ(await_end(3), OperationStage::done);
+    EXPECT_EQ(running_with("--snapshot-count=777", 3), 3);
+}
+
+TEST_F(RollingRestart, KeepsEachSettingForLaterStarts) {
+    form_of(1);
+    must({"set", "quota=3GiB"});
+    must({"set", "snapshot_count=777"});
+    cluster().stop_all();
+    cluster().start();
+    cluster().await_steady(1);
+    EXPECT_EQ(running_with("--quota-backend-bytes=3221225472", 1), 1);
+    EXPECT_EQ(running_with("--snapshot-count=777", 1), 1);
+    EXPECT_TRUE(std::filesystem::is_empty(cluster().layout().cluster() / "generations"));
+}
+
+TEST_F(RollingRestart, IsNotBegunForWhatIsWrongOrNeedsNone) {
+    form_of(1);
+    for (const char* wrong : {"qouta=4GiB", "quota=4", "probe_period=1h", "peers_over=tcp",
+                              "backup_keep=7d", "etcd_arguments=--no-such-flag", "quota"}) {
+        const Ran ran = cluster().command({"set", "snapshot_count=777", wrong});
+        EXPECT_EQ(ran.status, 2) << wrong;
+        EXPECT_EQ(std::ranges::count(ran.err, '\n'), 1) << ran.err;
+    }
+    must({"set", "snapshot_count=10000", "grace_period=31s"});
+    EXPECT_TRUE(says(cluster().command({"set"}).out, "31s"));
+    EXPECT_FALSE(cluster().record().operation);
+}
+
+using LongRollingRestart = RollingRestart;
+
+// etcd reads this value only when it starts its server.
+TEST_F(LongRollingRestart, TakesBackASettingThatDoesNotStart) {
+    form_of(3);
+    const Ran ran = cluster().command({"set", "etcd_arguments=--auto-compaction-retention=soon"});
+    EXPECT_EQ(ran.status, 1);
+    EXPECT_TRUE(says(ran.err, "soon")) << ran.err;
+    EXPECT_EQ(await_end(3), OperationStage::failed);
+    EXPECT_EQ(running_with("soon", 3), 0);
+}
+
+TEST_F(LongRollingRestart, BeginsWithAReplicaThatIsDown) {
+    form_of(3);
+    const std::string fails =
+        "case \"$*\" in *replica-0/*) [ -e " + (scratch / "bad").string() + " ] && exit 1;; esac";
+    must({"upgrade", "--etcd", etcd_after(fails), "--replica", "0"});
+    std::ofstream(scratch / "bad").flush();
+    cluster().kill_etcd(0);
+    const Process command = begin({"upgrade", "--etcd", cluster().etcd()});
+    EXPECT_EQ(await_first_restart(), 0);
+    EXPECT_EQ(await_end(3), OperationStage::done);
+}
+
+TEST_F(LongRollingRestart, IsTakenBackByAbort) {
+    form_of(3);
+    const Process command = begin({"set", "snapshot_count=777"});
+    await_first_restart();
+    must({"abort"});
+    EXPECT_EQ(await_end(3), OperationStage::cancelled);
+    EXPECT_EQ(running_with("--snapshot-count=777", 3), 0);
+}
+
+TEST_F(LongRollingRestart, IncludesReplicasThatAreAddedMeanwhile) {
+    form_of(3);
+    Process command = begin({"upgrade", "--etcd", marked_etcd()});
+    await_first_restart();
+    cluster().scale(5);
+    EXPECT_EQ(command.await_exit(), 0) << text_of(scratch / "command.log");
+    cluster().await_steady(5);
+    EXPECT_EQ(running_with("--max-wals=77", 5), 5);
+}
+
+TEST_F(LongRollingRestart, GoesOnAfterDownAndUp) {
+    form_of(3);
+    begin({"set", "snapshot_count=777"}).kill();
+    await_first_restart();
+    cluster().stop_all();
+    cluster().start({"--set", "quota=3GiB"});
+    EXPECT_EQ(await_end(3), OperationStage::done);
+    EXPECT_EQ(running_with("--snapshot-count=777", 3), 3);
+    EXPECT_EQ(running_with("--quota-backend-bytes=3221225472", 3), 3);
+}
+
+TEST_F(LongRollingRestart, OfACancelledCaRotationIsContinuedAsStatusSays) {
+    form_of(3);
+    for (const std::string flags : {"--authority", "--authority --finish"}) {
+        Words rotate{"certificates", "rotate", "--authority"};
+        if (says(flags, "--finish")) rotate.emplace_back("--finish");
+        const Process command = begin(rotate);
+        must({"abort"});
+        EXPECT_EQ(await_end(3), OperationStage::cancelled);
+        cluster().await("the way to continue", [&] {
+            return says(cluster().command({"status"}).out, "certificates rotate " + flags);
+        });
+        must(rotate);
+    }
+    EXPECT_TRUE(writer().goes_on());
+}
+
+// Each round kills the command and an agent, each at a random moment of the rolling restart.
+struct LongKilledRollout : RollingRestart {
+    static constexpr int rounds = 20;
+
+    void run_with_kills(const Words& words) {
+        Process command = begin(words);
+        pause_at_random();
+        command.kill();
+        pause_at_random();
+        cluster().signal_agent(std::uniform_int_distribution(0, 2)(random), SIGKILL);
+        ASSERT_EQ(await_end(3), OperationStage::done) << operation().failure;
+    }
+    void pause_at_random() {
+        std::this_thread::sleep_for(
+            std::chrono::milliseconds(std::uniform_int_distribution(0, 4'000)(random)));
+    }
+
+    std::mt19937 random{38};
+};
+
+TEST_F(LongKilledRollout, OfSettingsEndsByItself) {
+    form_of(3);
+    for (int round = 0; round < rounds; ++round) {
+        const std::string count = std::to_string(700 + round);
+        ASSERT_NO_FATAL_FAILURE(run_with_kills({"set", "snapshot_count=" + count}));
+        ASSERT_EQ(running_with("--snapshot-count=" + count, 3), 3);
+    }
+}
+
+TEST_F(LongKilledRollout, OfAnUpgradeEndsByItself) {
+    form_of(3);
+    for (int mark = 10; mark < 10 + rounds; ++mark) {
+        ASSERT_NO_FATAL_FAILURE(run_with_kills({"upgrade", "--etcd", marked_etcd(mark)}));
+        ASSERT_EQ(running_with("--max-wals=" + std::to_string(mark), 3), 3);
+    }
+}
+
+TEST_F(LongKilledRollout, OfACaRotationEndsByItself) {
+    form_of(3);
+    const auto ca = [&] { return pki::read_authority(cluster().layout().pki()).value().value(); };
+    for (int round = 0; round < rounds; round += 2) {
+        ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--authority"}));
+        ASSERT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
+        ASSERT_NO_FATAL_FAILURE(
+            run_with_kills({"certificates", "rotate", "--authority", "--finish"}));
+        const Ran again = cluster().command({"certificates", "rotate", "--authority", "--finish"});
+        ASSERT_TRUE(says(again.err, "no CA rotation is under way")) << again.out << again.err;
+    }
+}
+
+}  // namespace
+}  // namespace quorate::e2e

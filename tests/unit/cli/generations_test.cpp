@@ -1,0 +1,109 @@
+// The generations of a cluster on one machine, and the CA step that keeping one takes.
+#include "tools/quorate/rollout/generations.hpp"
+
+#include <gtest/gtest.h>
+
+#include "adapters/base/files.hpp"
+#include "adapters/pki/ca_rotation.hpp"
+#include "adapters/pki/pki.hpp"
+#include "core/wire/record.hpp"
+#include "tests/support/temp_dir.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct Generations : testing::Test {
+    void SetUp() override {
+        ASSERT_TRUE(make_directory(layout.cluster()));
+        cli::Setup setup;
+        setup.etcd = "/old/etcd";
+        ASSERT_TRUE(write_setup(layout.setup(), setup));
+    }
+    void record(OperationId rollout, OperationStage stage) const {
+        ClusterRecord written;
+        written.lineage = Lineage{"0f8fad5b-d9cb-469f-a165-70867728950e"};
+        written.epoch = Epoch{1};
+        written.operation = Operation{rollout, Epoch{1}, stage, "a rollout", "", Rollout{}};
+        ASSERT_TRUE(replace_file(layout.record(), wire::to_json(written)));
+    }
+    void commit_and_keep(OperationId rollout, const SetupChange& change) const {
+        ASSERT_TRUE(write_generation(layout, rollout, change));
+        record(rollout, OperationStage::committed);
+        const auto kept = keep_generation(layout, rollout);
+        ASSERT_TRUE(kept) << kept.error().what;
+    }
+    pki::Authority ca() const { return pki::read_authority(layout.pki()).value().value(); }
+    void add_next_ca() const {
+        ASSERT_TRUE(pki::ensure_pki(layout.pki(), {"localhost"}));
+        ASSERT_TRUE(pki::write_authority(layout.pki(), pki::trust_next(ca()).value()));
+    }
+
+    const test::TempDir dir;
+    const machine::Layout layout{dir.path()};
+    const OperationId id{7};
+};
+
+TEST_F(Generations, KeepingTwiceIsKeepingOnce) {
+    commit_and_keep(id, {.values = {{"quota", "4GiB"}}});
+    const cli::Setup once = kept_setup(layout).value();
+    ASSERT_TRUE(keep_generation(layout, id));
+    EXPECT_EQ(once.assigned, (Assignments{{"quota", "4GiB"}}));
+    EXPECT_EQ(kept_setup(layout).value(), once);
+}
+
+TEST_F(Generations, ASlowAgentDoesNotUndoALaterChange) {
+    commit_and_keep(id, {.etcd = "/new/etcd"});
+    commit_and_keep(OperationId{9}, {.etcd = "/newer/etcd"});
+    ASSERT_TRUE(keep_generation(layout, id));
+    EXPECT_EQ(kept_setup(layout)->etcd, "/newer/etcd");
+}
+
+TEST_F(Generations, AnUnsetKeyIsNoLongerKeptForUp) {
+    commit_and_keep(id, {.values = {{"quota", "4GiB"}}});
+    commit_and_keep(OperationId{9}, {.values = {{"quota", ""}}, .unset = {"quota"}});
+    EXPECT_EQ(kept_setup(layout)->choices, agent::Choices());
+    EXPECT_TRUE(kept_setup(layout)->assigned.empty());
+}
+
+TEST_F(Generations, TheEtcdOfOneReplicaLeavesTheOthersAlone) {
+    commit_and_keep(id, {.etcd = "/new/etcd", .only = Ordinal{1}});
+    EXPECT_EQ(etcd_of(*kept_setup(layout), Ordinal{0}), "/old/etcd");
+    EXPECT_EQ(etcd_of(*kept_setup(layout), Ordinal{1}), "/new/etcd");
+}
+
+TEST_F(Generations, OneThatAwaitsItsRequestIsNotDiscardedWithAnother) {
+    ASSERT_TRUE(write_generation(layout, id, {}));
+    ASSERT_TRUE(write_generation(layout, OperationId{9}, {}));
+    discard_generation(layout, id);
+    EXPECT_FALSE(read_generation(layout, id));
+    EXPECT_TRUE(read_generation(layout, OperationId{9}));
+}
+
+TEST_F(Generations, AnAgentThatCrashesWithOneGivesItUpAfterThreeStarts) {
+    ASSERT_TRUE(write_generation(layout, id, {}));
+    for (int start = 0; start < 3; ++start)
+        EXPECT_TRUE(count_start(layout, id, Ordinal{0}));
+    EXPECT_FALSE(count_start(layout, id, Ordinal{0}));
+    EXPECT_TRUE(count_start(layout, id, Ordinal{1}));
+}
+
+TEST_F(Generations, TheNextCaSignsTheClientsCertificateAfterItsOwnRollout) {
+    add_next_ca();
+    const std::string next = pki::fingerprints_in(ca().certificates).back();
+    commit_and_keep(pki::rollout_of(ca()), {});
+    EXPECT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
+    const auto listed = pki::list(layout.pki()).value();
+    for (const pki::Listed& one : listed)
+        if (one.file != "ca.crt") {
+            EXPECT_EQ(one.signed_by == next, one.file == "client.crt") << one.file;
+        }
+}
+
+TEST_F(Generations, TheNextCaDoesNotSignAfterAnotherRollout) {
+    add_next_ca();
+    commit_and_keep(id, {});
+    EXPECT_EQ(pki::stage_of(ca()), pki::Stage::next_is_trusted);
+}
+
+}  // namespace
+}  // namespace quorate::cli

@@ -1,0 +1,19 @@
+// Generations in a pod. They have no content there: the pod's template decides what runs, and a
+// rollout only restarts the agent and its etcd, which then trusts the CAs of the Secret.
+#pragma once
+
+#include <memory>
+
+#include "adapters/base/record_store.hpp"
+#include "adapters/config/agent_config.hpp"
+#include "adapters/places/pod/client.hpp"
+#include "adapters/places/pod/store.hpp"
+
+namespace quorate::cli {
+
+// Sets `config.generation`. Call it once the volume has a CA, with which the record is signed.
+// While the API server is silent, the agent starts with no generation and is restarted again later.
+void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
+                              std::shared_ptr<const kube::Client> client, const kube::Names& names);
+
+}  // namespace quorate::cli

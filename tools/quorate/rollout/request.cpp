@@ -1,0 +1,73 @@
+#include "tools/quorate/rollout/request.hpp"
+
+#include <iostream>
+
+#include "adapters/agent/etcd_start.hpp"
+#include "adapters/places/machine/desired.hpp"
+#include "core/base/limits.hpp"
+#include "tools/quorate/remote/operation.hpp"
+
+namespace quorate::cli {
+namespace {
+
+// nullopt: it cannot be read.
+std::optional<std::uint32_t> desired_replicas_in(const machine::Layout& layout) {
+    const auto desired = machine::read_desired(layout.desired());
+    return desired && *desired ? std::optional((*desired)->replicas) : std::nullopt;
+}
+
+bool has_same_change(const machine::Layout& layout, const Operation& running,
+                     const SetupChange& change) {
+    const auto other = read_generation(layout, running.id);
+    return change != SetupChange() && other && *other == change;
+}
+
+}  // namespace
+
+Exit roll_out(Target& target, const RolloutRequest& request, Span timeout) {
+    Operation operation;
+    operation.id = request.id;
+    operation.title = request.title;
+    operation.what = Rollout{request.change.only};
+    if (!target.home()) return run_operation(target, operation, timeout);
+
+    const machine::Layout& layout = *target.home();
+    const auto running = unfinished_rollout(layout);
+    if (running && running->stage != OperationStage::reverting) {
+        if (!has_same_change(layout, *running, request.change))
+            return refuse_beside(target, *running);
+        return watch_operation(target, running->id, timeout);
+    }
+    if (runs_no_replica(layout)) {
+        if (auto changed = change_kept_setup(layout, request.change); !changed)
+            return fail(Exit::failed, changed.error());
+        std::cout << request.title << ": done; no replica runs, so none was restarted" << std::endl;
+        return Exit::ok;
+    }
+    if (desired_replicas_in(layout).value_or(3) < 3)
+        warn("with fewer than 3 replicas, the cluster does not serve while a replica restarts");
+    if (auto written = write_generation(layout, request.id, request.change); !written)
+        return fail(Exit::failed, written.error());
+    const Exit exit = run_operation(target, operation, timeout);
+    if (exit == Exit::refused && unfinished_rollout(layout).value_or(Operation()).id != request.id)
+        discard_generation(layout, request.id);
+    return exit;
+}
+
+Exit refuse_beside(const Target& target, const Operation& running) {
+    return fail(Exit::refused, "another operation is under way: " + running.title +
+                                   "; nothing was changed. Follow it with " +
+                                   target.command("wait", " --for steady") +
+                                   ", or cancel it with " + target.command("abort"));
+}
+
+bool runs_no_replica(const machine::Layout& layout) {
+    if (running_up(layout) && desired_replicas_in(layout) != 0U) return false;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        if (is_held(layout.agent_lock(replica)) ||
+            agent::generation_of_running_etcd(agent::paths_on_one_machine(layout, replica)))
+            return false;
+    return true;
+}
+
+}  // namespace quorate::cli

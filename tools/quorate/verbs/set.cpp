@@ -1,0 +1,205 @@
+// quorate set: lists the settings of a cluster, or changes them by a rolling restart. It changes
+// nothing before all checks have passed.
+#include <algorithm>
+#include <iostream>
+#include <limits>
+
+#include "adapters/config/quota.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/cli/etcd_binary.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/rollout/request.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr const char* set_with_helm =
+    "in Kubernetes, settings are values of the chart: helm upgrade RELEASE CHART --reuse-values "
+    "--set quorate.settings.KEY=VALUE; for a larger quota, see kubectl quorate resize --help";
+
+struct SetArguments {
+    std::string dir = default_dir();
+    std::vector<std::string> set;
+    std::vector<std::string> unset;
+    std::string timeout = "5m";
+};
+
+bool is_backup_key(const std::string& key) { return key.starts_with("backup_"); }
+
+Assignments values_by_key(const agent::Choices& choices) {
+    Assignments values;
+    for (const agent::KeyText& key : agent::keys_of(choices))
+        values[key.key] = key.value;
+    return values;
+}
+
+Bytes quota_in(const Setup& setup) {
+    return agent::quota_in_force(agent::extra_arguments_of(setup.choices));
+}
+
+Exit list_settings(const machine::Layout& layout) {
+    const auto setup = kept_setup(layout);
+    if (!setup) return fail(Exit::failed, setup.error());
+    const Assignments defaults = values_by_key({});
+    std::vector<std::vector<std::string>> rows = {{"KEY", "FROM", "VALUE"}};
+    for (const auto& [key, value, meaning] : agent::keys_of(setup->choices)) {
+        if (is_backup_key(key)) continue;
+        const char* from = setup->assigned.contains(key) ? "set"
+                           : value == defaults.at(key)   ? "default"
+                                                         : "quorate.yaml";
+        rows.push_back({key, from, value.empty() ? "none" : value});
+        if (key != "quota" || !value.empty()) continue;
+        const Bytes quota = quota_in(*setup);
+        if (quota != quota_in({})) rows.back()[1] = "etcd_arguments";
+        if (quota.value != std::numeric_limits<std::uint64_t>::max())
+            rows.back()[2] = to_text(quota);
+    }
+    std::cout << render_table(rows);
+    if (const auto rollout = unfinished_rollout(layout))
+        std::cout << "not included, since it is unfinished: " << rollout->title << "\n";
+    std::cout << std::flush;
+    return Exit::ok;
+}
+
+// The same change as flags of `quorate up`.
+std::string flags_of_up(const SetArguments& arguments) {
+    std::string flags;
+    for (const std::string& assignment : arguments.set)
+        flags += " --set " + as_word(assignment);
+    for (const std::string& key : arguments.unset)
+        flags += " --unset " + as_word(key);
+    return flags;
+}
+
+// An unset key gets its value from quorate.yaml, or else its default, as at the next `up`.
+Result<SetupChange> setup_change_of(const SetArguments& arguments, const machine::Layout& layout) {
+    const auto given = parse_assignments(arguments.set);
+    if (!given) return refused(given.error().what, "");
+    SetupChange change{.values = *given};
+    agent::Choices unassigned;
+    if (!arguments.unset.empty()) QUORATE_TRY(agent::set_from_yaml(unassigned, layout.config()));
+    const Assignments fallback = values_by_key(unassigned);
+    for (const std::string& key : arguments.unset) {
+        if (!fallback.contains(key))
+            return refused("unknown key \"" + key + "\"; quorate set lists the keys", "--unset");
+        if (given->contains(key)) return refused(key + " is also set; choose one", "--unset");
+        change.values[key] = fallback.at(key);
+        change.unset.insert(key);
+    }
+    for (const auto& [key, value] : change.values)
+        if (is_backup_key(key))
+            return refused(
+                "the backup is changed without a restart; see quorate backup enable --help", key);
+    return change;
+}
+
+// With a quota below its data, etcd would refuse every write.
+Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
+    if (runs_no_replica(layout)) return {};
+    const ServingMember member = QUORATE_TRY(serving_member(layout, cluster_status(layout)));
+    const MemberStatus status = member.client->status(seconds(10));
+    if (!status.answers)
+        return refused("the size of the database is unknown; see quorate status", "quota");
+    if (status.db_size_in_use < quota) return {};
+    return refused(to_text(quota) + " is less than the " +
+                       render_size(status.db_size_in_use.value) +
+                       " that the database uses; choose a larger one, or delete keys and compact",
+                   "quota");
+}
+
+// Returns the Setup after the change.
+Result<Setup> check_change(const SetArguments& arguments, const machine::Layout& layout,
+                           const Setup& before, const SetupChange& change) {
+    const Setup after = QUORATE_TRY(with_change(before, change));
+    QUORATE_TRY(check_quota_is_named_once(change.values, after.choices));
+    if (after.choices.peers_over != before.choices.peers_over)
+        return refused(
+            "cannot change while the cluster runs, because restarted agents could not reach the "
+            "others; run quorate down" +
+                in_dir(layout) + ", then quorate up" + flags_of_up(arguments) + in_dir(layout),
+            "peers_over");
+    if (after.choices.etcd_arguments != before.choices.etcd_arguments) {
+        const EtcdBinary etcd = QUORATE_TRY(find_etcd(etcd_of(after, Ordinal{0}).string()));
+        QUORATE_TRY(try_arguments(etcd, after.choices.etcd_arguments));
+    }
+    if (quota_in(after) < quota_in(before)) QUORATE_TRY(check_data_fits(layout, quota_in(after)));
+    return after;
+}
+
+// No agent on a machine uses the settings that are left out here.
+bool needs_restart(const agent::Choices& before, agent::Choices after) {
+    after.grace_period = before.grace_period;
+    after.agent_backoff_min = before.agent_backoff_min;
+    after.agent_backoff_max = before.agent_backoff_max;
+    after.control_plane_grace = before.control_plane_grace;
+    return after != before;
+}
+
+// Arguments of etcd may hold a secret, and the title is shown to everybody.
+std::string title_of_change(const SetupChange& change) {
+    std::string title = "set";
+    for (const auto& [key, value] : change.values)
+        title +=
+            " " + key + (key == "etcd_arguments" ? "" : "=" + (value.empty() ? "none" : value));
+    return title;
+}
+
+Exit set_settings(const SetArguments& arguments) {
+    const auto timeout = duration_of("--timeout", arguments.timeout);
+    if (!timeout) return Exit::usage;
+    const machine::Layout layout = home_at(arguments.dir);
+    if (auto machine = must_not_be_in_a_pod(layout, set_with_helm); !machine)
+        return fail(Exit::usage, machine.error());
+    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
+    if (arguments.set.empty() && arguments.unset.empty()) return list_settings(layout);
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+    const auto change = setup_change_of(arguments, layout);
+    if (!change) return fail(Exit::usage, change.error());
+    if (!running_up(layout))
+        return fail(Exit::unreachable,
+                    "the cluster is not running, so nothing was changed; start it with the new "
+                    "settings: quorate up" +
+                        flags_of_up(arguments) + in_dir(layout));
+    // Read first: the kept Setup is final only while no rollout runs.
+    const bool is_rolling = unfinished_rollout(layout).has_value();
+    const auto before = kept_setup(layout);
+    if (!before) return fail(Exit::failed, before.error());
+    const auto after = check_change(arguments, layout, *before, *change);
+    if (!after) return fail(Exit::usage, after.error());
+    const std::string title = title_of_change(*change);
+    if (is_rolling || needs_restart(before->choices, after->choices)) {
+        Target target(layout);
+        return roll_out(target, {new_operation_id(), title, *change}, *timeout);
+    }
+    if (auto changed = change_kept_setup(layout, *change); !changed)
+        return fail(Exit::failed, changed.error());
+    std::cout << title << (after->choices == before->choices ? ": unchanged" : ": done")
+              << "; no replica needs a restart" << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_set(const Verb& program, Reach reach) {
+    if (reach == Reach::by_kubectl)
+        return program.add_verb("set", "names the helm command that changes a setting")
+            .passes_on([](const auto&) { return fail(Exit::usage, set_with_helm); });
+    auto arguments = std::make_shared<SetArguments>();
+    const Verb verb = program.add_verb(
+        "set", "changes settings of a running cluster, one replica at a time, or lists them");
+    verb.add_option("settings", arguments->set,
+                    "KEY=VALUE, such as quota=4GiB; see docs/reference/settings.md");
+    verb.add_option("--unset", arguments->unset,
+                    "give this key its value from quorate.yaml, or its default; repeatable")
+        .one_value_each_time();
+    verb.add_option("--timeout", arguments->timeout, "how long to watch each step").show_default();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    verb.runs([arguments] { return set_settings(*arguments); });
+}
+
+}  // namespace quorate::cli
