@@ -12,6 +12,7 @@
 #include "adapters/pki/authority.hpp"
 #include "adapters/seed/rebuild.hpp"
 #include "core/base/limits.hpp"
+#include "core/rules/needs.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -348,7 +349,9 @@ struct Outbox::Execute {
     template <class Ask>
     void under_lease(Ordinal via, Fence fence, Ask ask) const {
         auto* self = &box;
-        const Instant given_up = clock::since_boot() + deadline;
+        const Instant given_up =
+            clock::since_boot() +
+            (changes_membership(command.body) ? membership_change_is_sent_within : deadline);
         box.on_worker(
             command, [self, fence, ask, given_up, client = box.members_.client(via)](CommandId id) {
                 if (!self->still_fenced(fence)) return without_lease(id);

@@ -318,9 +318,17 @@ void note_goal(const State& state, ChangeState& change) {
         probe->at > facts.content_at)
         change.goal_index = probe->status.index;
 }
+// Comparisons become rarer while the learner makes no progress, or while etcd refuses them (S21).
+// A result counts for one probe period only, so the pause stays well below that.
+Span pause_between_comparisons(const State& state) {
+    const Policy& policy = state.facts.settings.policy;
+    const Span idle = Instant(state.now) - state.change.progress;
+    return std::max(policy.catch_up_period,
+                    Span{std::min(idle.us / 20, policy.probe_period.us / 2)});
+}
 void compare(const State& state, Turn<ChangeState>& turn) {
     ask(state, turn, CompareContent{{via(state), state.change.ordinal}});
-    turn.next.retry_at = state.now + state.facts.settings.policy.catch_up_period;
+    turn.next.retry_at = state.now + pause_between_comparisons(state);
     note_progress(state, turn.next);
     note_goal(state, turn.next);
 }

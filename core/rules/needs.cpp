@@ -40,6 +40,12 @@ struct Needs {
 
 std::span<const MustKnow> needs_of(const CommandBody& body) { return std::visit(Needs{}, body); }
 
+bool changes_membership(const CommandBody& body) {
+    return std::holds_alternative<AddLearner>(body) ||
+           std::holds_alternative<PromoteMember>(body) ||
+           std::holds_alternative<RemoveMember>(body);
+}
+
 const MustKnow* unmet_need(const State& state, const CommandBody& body) {
     const std::span<const MustKnow> needs = needs_of(body);
     const auto unmet = std::find_if(needs.begin(), needs.end(), [&](const MustKnow& need) {

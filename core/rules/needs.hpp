@@ -25,4 +25,10 @@ const MustKnow* unmet_need(const State& state, const CommandBody& body);
 // "needs evidence of strength linearizable about the members, but the strength is cached"
 std::string text_of(const MustKnow& need, const Evidence& known);
 
+// A change of the membership rests on probes, and no deadline of the request protects it from an
+// agent that freezes between its decision and the request. So an adapter sends it within this time
+// after the decision, or not at all (S1).
+inline constexpr Span membership_change_is_sent_within = seconds(2);
+bool changes_membership(const CommandBody& body);
+
 }  // namespace quorate

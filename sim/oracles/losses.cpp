@@ -197,11 +197,28 @@ bool Oracles::content_is_undecidable() const {
     return wrong && right < quorum(last_voters_.size());
 }
 
+// A member counts votes by the configuration that it has applied. When a leader is lost right after
+// it committed a promotion, the others have that entry but cannot learn that it is committed. They
+// keep asking the lost member for its vote, and only a rebuild helps.
+bool Oracles::could_be_elected(std::uint8_t voter) const {
+    const Process& process = world_.cluster.process(voter);
+    if (!process.up() || process.conf.empty() || world_.cluster.able_leader()) return true;
+    std::size_t voters = 0;
+    std::size_t votes = 0;
+    for (const View& view : process.conf) {
+        if (view.learner && view.ordinal == voter) return false;
+        if (view.learner) continue;
+        ++voters;
+        if (!lost_[view.ordinal]) ++votes;
+    }
+    return votes >= quorum(voters);
+}
+
 bool Oracles::recoverable() const {
     if (!last_voters_.empty() && !content_decidable()) return false;
     std::size_t honest = 0;
     for (const std::uint8_t voter : last_voters_) {
-        if (lost_[voter] || !in_reach(voter)) continue;
+        if (lost_[voter] || !in_reach(voter) || !could_be_elected(voter)) continue;
         std::size_t with_it = 0;
         for (const std::uint8_t other : last_voters_)
             if (!lost_[other] && in_reach(other) && agree(voter, other)) ++with_it;

@@ -137,6 +137,7 @@ class Oracles : private PartOfWorld {
     // The member serves, or it served when an agent decided at `decided`.
     bool lives(std::uint8_t o, Instant decided) const;
     bool in_reach(std::uint8_t voter) const;
+    bool could_be_elected(std::uint8_t voter) const;
     bool content_decidable() const;
     bool agree(std::uint8_t a, std::uint8_t b) const;
     void check_version(std::uint8_t o, const EtcdData& data);

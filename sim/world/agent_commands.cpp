@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/rules/needs.hpp"
 #include "sim/ports/volume.hpp"
 #include "sim/world/agent.hpp"
 #include "sim/world/world.hpp"
@@ -419,6 +420,10 @@ void Agent::execute(std::uint32_t slot) {
     waiting_[slot].free = true;
     if (waiting.begun) return answer(waiting, Done{});
     if (ends_in_etcd(waiting.command.body) && now() >= waiting.command.deadline)
+        return answer(waiting, Refused{Refusal::precondition, "the command's deadline has passed"});
+    const Instant decided_at = waiting.command.deadline - world_.config.policy.command_deadline;
+    if (changes_membership(waiting.command.body) &&
+        now() >= decided_at + membership_change_is_sent_within)
         return answer(waiting, Refused{Refusal::precondition, "the command's deadline has passed"});
     if (rests_on_desired(waiting.command.body))
         if (auto no = desired_moved_on()) return answer(waiting, std::move(*no));
