@@ -105,10 +105,14 @@ bool turn_may_be_taken(const State& state) {
 }
 bool turn_is_still_own(const State& state) { return has_turn(state) && stop_is_safe(state); }
 bool turn_is_useless(const State& state) { return has_turn(state) && !cannot_write(state); }
-// The node may be shutting down while the store is away. Then the probes alone decide.
+// The node may be shutting down while the store is away. Then the probes alone decide, and replicas
+// that were asked together go at different times.
 bool turn_cannot_be_recorded(const State& state) {
+    const Settings& settings = state.facts.settings;
+    const Span wait = settings.policy.command_deadline +
+                      settings.policy.probe_period * 3 * std::int64_t{settings.self.value};
     return stop_is_deferred(state) && state.facts.record_unwritten && stop_is_safe(state) &&
-           state.now >= state.restart.since + state.facts.settings.policy.command_deadline;
+           state.now >= state.restart.since + wait;
 }
 bool turn_is_being_written(const State& state) { return in_flight<WriteRecord>(state); }
 // The agent with the lease must have seen the turn before it removes a member, or this agent must
@@ -135,6 +139,10 @@ void take_turn(const State& state, RestartTurn& turn) {
 void end_turn(const State& state, RestartTurn& turn) {
     ClusterRecord record = *state.facts.record;
     turn.subject = std::exchange(record.turn, std::nullopt);
+    // Every other agent reports again before the next restart, so that one which hangs holds it up.
+    if (running_rollout(state.facts) != nullptr)
+        for (auto& [ordinal, entry] : record.replicas)
+            if (ordinal != state.facts.settings.self) entry.ready_for = {};
     write(state, turn, std::move(record));
 }
 

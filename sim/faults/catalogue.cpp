@@ -23,7 +23,7 @@ constexpr FaultKind kinds[] = {
     //fault           verb             family   class          shape                  lasts    number      excuses
     {kill_etcd,      "kill etcd",     process, transient,     Shape::replica,        at_once, 0, 0,       ""},
     {kill_agent,     "kill agent",    process, transient,     Shape::replica,        at_once, 0, 0,       ""},
-    {crash,          "crash",         process, transient,     Shape::crash,          at_once, 0, 65,      ""},
+    {crash,          "crash",         process, transient,     Shape::crash,          at_once, 0, 74,      ""},
     {freeze,         "freeze",        clock,   transient,     Shape::replica,        brief,   0, 0,       ""},
     {pause_agent,    "pause agent",   process, transient,     Shape::replica,        lasting, 0, 0,       ""},
     {hang_etcd,      "hang etcd",     process, transient,     Shape::replica,        lasting, 0, 0,       ""},
@@ -142,6 +142,12 @@ constexpr FaultKind kinds[] = {
     {false_reports,  "false reports", process, transient,     Shape::replica_number, lasting, 0, 5,       "L1"},
     // To a snapshot of this replica that lacks so many of its newest log entries.
     {restore,        "restore",       person,  operator_step, Shape::replica_number, at_once, 0, 100,     "S4"},
+    // Rolling restarts, asked of this replica's agent. The number of "set" is a GenerationFlaw.
+    {Fault::set,     "set",           person,  operator_step, Shape::replica_number, at_once, 0, 3,       ""},
+    {restart,        "restart",       person,  operator_step, Shape::replica,        at_once, 0, 0,       ""},
+    {roll_upgrade,   "roll upgrade",  person,  operator_step, Shape::replica_release, at_once, 30'616, 0, ""},
+    {Fault::abort,   "abort",         person,  operator_step, Shape::replica,        at_once, 0, 0,       ""},
+    {unhealthy,      "unhealthy",     process, transient,     Shape::replica,        lasting, 0, 0,       ""},
 };
 // clang-format on
 
@@ -177,7 +183,10 @@ constexpr const char* commands[] = {"",
                                     "Defragment",
                                     "DisarmNospace",
                                     "ProbeReplicas",
-                                    "ExitAgent"};
+                                    "ExitAgent",
+                                    "PrepareData",
+                                    "InstallData",
+                                    "KeepGeneration"};
 static_assert(std::size(commands) * crash_points == kinds[static_cast<int>(crash)].most + 1);
 
 constexpr const char* edge_names[] = {"after-release", "before-commit", "after-commit", "in-flight",
@@ -337,7 +346,8 @@ const char* name_of(Family family) { return family_names[static_cast<std::size_t
 const FaultKind& kind_of(Fault fault) { return kinds[static_cast<std::size_t>(fault)]; }
 
 bool is_drawn(Fault fault) {
-    return fault != lose_answer && fault != lose_request && fault != upgrade;
+    return fault != lose_answer && fault != lose_request && fault != upgrade &&
+           fault != roll_upgrade;
 }
 
 Version release_of(std::uint32_t number) {

@@ -131,6 +131,11 @@ enum class Fault : std::uint8_t {
     quota,
     false_reports,
     restore,
+    set,
+    restart,
+    roll_upgrade,
+    abort,
+    unhealthy,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);

@@ -211,6 +211,16 @@ bool Episodes::apply_now(const Episode& episode) {
             return world_.approve_rebuild();
         case Fault::restore:
             return world_.restore(one, episode.number);
+        case Fault::set:
+            return world_.roll({static_cast<GenerationFlaw>(episode.number % 4)}, std::nullopt,
+                               one);
+        case Fault::restart:
+            return world_.roll({}, Ordinal{one}, one);
+        case Fault::roll_upgrade:
+            return world_.roll({GenerationFlaw::none, release_of(episode.number)}, std::nullopt,
+                               one);
+        case Fault::abort:
+            return world_.abort_operation(one);
         case Fault::record_back:
             return world_.take_record_back(episode.number);
         case Fault::lose_record:
@@ -307,6 +317,7 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::slow_defrag:
         case Fault::future_event:
         case Fault::false_reports:
+        case Fault::unhealthy:
         case Fault::count_:
             break;
     }
@@ -449,6 +460,7 @@ void Episodes::refresh() {
         if (held[o] != world_.pods[o].held) world_.hold(o, held[o]);
         world_.cluster.slow_start(o, slow[o]);
         world_.watch_lag[o] = late[o];
+        world_.agents[o]->report_health(!is_active(Fault::unhealthy, o));
     }
     agent_still_ = agent_still;
     etcd_still_ = etcd_still;

@@ -27,6 +27,7 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
     intents_.issued(agent, command);
     if (const auto* removal = std::get_if<RemoveMember>(&command.body))
         removal_issued_[removal->member_id.value] = world_.kernel.now;
+    if (std::holds_alternative<StopEtcd>(command.body)) operations_.stopping(agent);
     if (is_upkeep(command.body)) return;
     const std::int64_t minute = world_.kernel.now.us / minutes(1).us;
     Minute& spent = minute_[agent];

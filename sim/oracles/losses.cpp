@@ -61,6 +61,7 @@ void Oracles::rotting(std::uint8_t o) {
 // agents, or peers that remember its log, can show that it is old. This is judged when it starts.
 void Oracles::record_changed() {
     record_was_changed_ = true;
+    operations_.record_changed();
     restored_unaware_ = restored_;
     for (std::uint8_t o = 0; o < Network::size; ++o)
         if (lost_[o]) note_loss_witness(o);
@@ -124,11 +125,39 @@ void Oracles::rebuilt(std::uint8_t o) {
     losing(o);
 }
 
-void Oracles::restored() {
-    last_voters_ = {0};
-    lost_[0] = false;
-    forgive_all_but(*world_.volumes[0].data);
-    restored_ = world_.volumes[0].data->cluster;
+// For the old cluster this volume is lost from here on, whether or not the restore is finished.
+void Oracles::installing(std::uint8_t o, OperationId restore, const EtcdData& data) {
+    operations_.installing(o, restore);
+    installed_[restore.value] = data;
+    const CommandId last = last_command_[o];
+    losing(o);
+    last_command_[o] = last;
+}
+
+// With the epoch of a restore in the record, the restored cluster is the last one.
+void Oracles::recorded(const ClusterRecord& record) {
+    identities_.recorded(record);
+    operations_.recorded(record);
+    if (!record.operation || record.operation->stage != OperationStage::done) return;
+    const auto installed = installed_.find(record.operation->id.value);
+    if (installed == installed_.end()) return;
+    const Restore& restore = std::get<Restore>(record.operation->what);
+    const auto seed = static_cast<std::uint8_t>(restore.seed.value);
+    const auto& data = world_.volumes[seed].data;
+    last_voters_ = {seed};
+    lost_[seed] = !data || data->restored_by != record.operation->id;
+    forgive_all();
+    std::fill(saved_.begin(), saved_.end(), false);
+    restored_ = installed->second.cluster;
+    restored_without_quorum_ = restored_without_quorum_ || restore.without_quorum;
+    if (restore.without_quorum || record_was_changed_)
+        restored_unaware_ = restored_;
+    else
+        restored_unaware_ = {};
+    for (const LogEntry& entry : installed->second.log)
+        if (entry.kind == EntryKind::write && entry.payload < owed_.size())
+            owed_[entry.payload] = saved_[entry.payload] = !lost_[seed];
+    installed_.erase(installed);
 }
 
 void Oracles::accept_loss(Ordinal survivor) {

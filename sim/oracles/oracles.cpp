@@ -321,7 +321,9 @@ void Oracles::after_event() {
         note_voters(o);
     }
     if (able > 0) ++findings_.counts.able;
-    if (able > 1) report("S3", "several leaders can commit at once: replicas" + committers);
+    // A person who restores without a quorum has vouched that the silent replicas are down.
+    if (able > 1 && !restored_without_quorum_)
+        report("S3", "several leaders can commit at once: replicas" + committers);
 }
 
 void Oracles::observed(std::uint8_t agent, const Observation& observation) {

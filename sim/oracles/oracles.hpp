@@ -15,6 +15,7 @@
 #include "sim/oracles/identities.hpp"
 #include "sim/oracles/intents.hpp"
 #include "sim/oracles/knowledge.hpp"
+#include "sim/oracles/operations.hpp"
 #include "sim/oracles/peace.hpp"
 #include "sim/world/cluster.hpp"
 #include "sim/world/parts.hpp"
@@ -31,7 +32,8 @@ class Oracles : private PartOfWorld {
           knowledge_(world, findings_),
           detection_(world, findings_),
           peace_(world, findings_),
-          intents_(world, findings_) {}
+          intents_(world, findings_),
+          operations_(world, findings_) {}
 
     const std::vector<Violation>& found() const { return findings_.found(); }
     Instant found_at() const { return findings_.found_at(); }  // of the first finding
@@ -59,15 +61,15 @@ class Oracles : private PartOfWorld {
     void came_back(std::uint8_t o) { lost_[o] = false; }  // the volume is as before its last loss
     void rotting(std::uint8_t o);  // its data changes under a running etcd, which cannot notice it
     void rebuilt(std::uint8_t o);
-    // A person takes the cluster back to a snapshot that is in the volume of replica 0 by now.
-    void restoring(const RebuildEtcd& how) { rebuilding(0, how); }
-    void restored();
+    // The data of a restore is about to replace that of this volume.
+    void installing(std::uint8_t o, OperationId restore, const EtcdData& data);
+    void keeping(OperationId rollout) { operations_.keeping(rollout); }
     void journal_lost(std::uint8_t o) { last_command_[o] = {}; }  // its numbers may be used again
     void defragmenting(std::uint8_t o);
     void disarming_nospace();
     void refold(Journal& journal, std::size_t kept);
     void record_changed();  // by a fault: the record is lost, or an older one
-    void recorded(const ClusterRecord& record) { identities_.recorded(record); }
+    void recorded(const ClusterRecord& record);
     void accept_loss(Ordinal survivor);  // an operator approved it with the token
     void after_event();
     void audit();
@@ -78,6 +80,7 @@ class Oracles : private PartOfWorld {
     bool is_amnesiac(std::uint8_t o) const;
     bool has_lost(std::uint8_t o) const { return lost_[o]; }
     Instant served_at(std::uint8_t o) const { return served_at_[o]; }
+    Instant serves_since(std::uint8_t o) const { return serves_since_[o]; }  // zero: it does not
     Instant leads_since(std::uint8_t o) const { return leads_since_[o]; }
     // The last cluster could go on by itself with what is left (L1); if not, it must park (L7).
     bool recoverable() const;
@@ -164,6 +167,9 @@ class Oracles : private PartOfWorld {
     Detection detection_;
     Peace peace_;
     Intents intents_;
+    OperationChecks operations_;
+    std::map<std::uint64_t, EtcdData> installed_;  // by restore, until its epoch is in the record
+    bool restored_without_quorum_ = false;
     std::map<std::uint64_t, Ran> ran_;  // by member id
     std::set<std::uint64_t> voted_;     // the ids of all members that were ever voters
     std::vector<ClusterId> clusters_;   // all that were ever founded

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/rules/operations.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -33,6 +34,14 @@ bool Peace::all_is_well() const {
         return false;
     const Process& p = world_.cluster.process(*leader);
     if (!p.accused.empty() || !p.short_of.empty()) return false;
+    // An operation stops members on purpose, also one that the record does not have yet.
+    const auto has_work = [](const auto& agent) {
+        const State& state = agent->state();
+        return agent->alive() && (running_operation(state.facts) != nullptr ||
+                                  state.request.phase != RequestPhase::idle ||
+                                  state.restart.phase != RestartPhase::idle);
+    };
+    if (std::any_of(world_.agents.begin(), world_.agents.end(), has_work)) return false;
     // A planned crash is a fault that is still to come.
     if (std::any_of(world_.agents.begin(), world_.agents.end(),
                     [](const auto& agent) { return agent->crash_planned(); }))

@@ -31,6 +31,24 @@ struct Line {
     std::string operator()(const RebuildEtcd& body) const {
         return "rebuilds epoch " + std::to_string(body.epoch.value) + " from " + name(agent);
     }
+    std::string operator()(const InstallData& body) const {
+        return "restores epoch " + std::to_string(body.identity.epoch.value) + " on " + name(agent);
+    }
+    std::string operator()(const KeepGeneration&) const { return "keeps the new configuration"; }
+    std::string operator()(const ExitAgent&) const {
+        const bool is_planned = world.agents[agent]->state().restart.phase != RestartPhase::idle;
+        return is_planned ? name(agent) + " restarts as planned" : std::string();
+    }
+    std::string operator()(const WriteRecord& body) const {
+        const auto& operation = body.record.operation;
+        const auto& known = world.agents[agent]->state().facts.record;
+        if (!operation || !known || known->operation == operation) return {};
+        if (operation->stage == OperationStage::cancelled)
+            return "the " + operation->title + " is cancelled";
+        return operation->stage == OperationStage::failed
+                   ? "the " + operation->title + " fails: " + operation->failure
+                   : "";
+    }
     std::string operator()(const StartEtcd& body) const {
         return body.founding && !founded ? name(agent) + " founds" : std::string();
     }

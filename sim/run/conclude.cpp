@@ -122,6 +122,7 @@ bool run_command(World& world, const std::vector<std::string>& words) {
         world.scale(replicas);
         return replicas != 0;
     }
+    if (words.size() == 2 && words[1] == "abort") return world.abort_operation(0);
     return words.size() == 3 && words[1] == "recover" && world.approve_rebuild();
 }
 
@@ -143,7 +144,9 @@ bool settles_when_scaled(World& world, Span bound) {
 std::string take_next_step(World& world) {
     const std::vector<std::string> command = next_command(world);
     if (!command.empty())
-        return run_command(world, command) ? command[1] + " " + command[2] : std::string();
+        return run_command(world, command)
+                   ? command[1] + (command.size() > 2 ? " " + command[2] : "")
+                   : std::string();
     if (waits_for(world, ParkedBy::content) && bring_silent_voters_back(world))
         return "bringing the silent replicas back";
     if (waits_for(world, ParkedBy::content) && remove_a_voter_that_does_not_serve(world))

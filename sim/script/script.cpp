@@ -4,6 +4,7 @@
 //   golden                              last; the milestones of the life, indented below it
 //       (sim/report/milestones); `quorate sim run --scenario FILE --rewrite` writes it
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
+//   begin restore                       the cluster begins with a restore instead of being founded
 //   replicas N parallel|ordered         the last line of the setting: the world begins
 //   tape                                a drawn or reduced life (sim/tape): what does not apply is
 //       skipped, and the last line is "at TIME conclude [approving]"; there "at command 12 FAULT"
@@ -28,6 +29,7 @@
 //   expect disarmed                     no CORRUPT alarm stands, and no agent doubts the content
 //   expect room                         the same for NOSPACE
 //   expect ready N · expect unready N   readiness as its agent reports it now
+//   expect operation STAGE [TEXT]       the last one is in this stage; its failure contains TEXT
 //   expect backup N                     its agent alone backs up the cluster
 #include "sim/script/script.hpp"
 
@@ -36,6 +38,7 @@
 #include <optional>
 #include <sstream>
 
+#include "core/base/names.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "sim/report/milestones.hpp"
 #include "sim/run/run.hpp"
@@ -109,6 +112,8 @@ class Runner {
             config_.volumes = value == "delete" ? Retention::on_scale_delete : Retention::retain;
         } else if (what == "backup") {
             config_.backs_up = value == "on";
+        } else if (what == "begin" && value == "restore") {
+            config_.begins_with_data = true;
         } else if (what == "grace" && parse_span(value)) {
             config_.pod_grace = *parse_span(value);
         } else if (what == "replicas" && number(value)) {
@@ -339,6 +344,7 @@ class Runner {
             return world_->store.record && world_->store.record->epoch.value == *n
                        ? ""
                        : "the record does not have this epoch";
+        if (what == "operation") return operation(words);
         if (what == "release") return runs_release(words);
         if (what == "agreed") return agreed(value);
         if (what == "disarmed") return disarmed();
@@ -347,6 +353,19 @@ class Runner {
         if (what == "backup" && n) return backup_of(*n);
         if (what == "ready" || what == "unready") return says_ready(words, what == "ready");
         return "unknown expectation";
+    }
+
+    std::string operation(const Words& words) const {
+        const auto& record = world_->store.record;
+        if (!record || !record->operation) return "the record has no operation";
+        const std::string stage(name_of_enumerator(record->operation->stage));
+        const std::string& failure = record->operation->failure;
+        std::string text;
+        for (std::size_t i = 3; i < words.size(); ++i)
+            text += (i > 3 ? " " : "") + words[i];
+        const bool fits =
+            words.size() > 2 && words[2] == stage && failure.find(text) != std::string::npos;
+        return fits ? "" : "the operation is " + stage + (failure.empty() ? "" : ": " + failure);
     }
 
     std::string backup_of(std::uint64_t replica) const {

@@ -33,7 +33,7 @@ class Draws {
 
 bool lasts(Fault fault) { return kind_of(fault).lasts_most != Span{}; }
 // Drawn from streams of their own, so that the other faults of a seed stay the same.
-bool has_own_draws(Fault fault) { return fault == Fault::false_reports || fault == Fault::restore; }
+bool has_own_draws(Fault fault) { return fault >= Fault::false_reports; }
 bool loses(Fault fault) { return kind_of(fault).fault_class == FaultClass::data_loss; }
 
 // The faults of one life: a random subset is active, with weights that differ by orders of
@@ -44,7 +44,7 @@ class Writer {
         : tape_(tape),
           draws_(options.seed),
           false_report_draws_(options.seed + (1ULL << 62)),
-          restore_draws_(options.seed + (1ULL << 61)),
+          operation_draws_(options.seed + (1ULL << 61)),
           wanted_(tape.replicas) {
         for (std::size_t i = 0; i < faults_count; ++i) {
             const auto fault = static_cast<Fault>(i);
@@ -67,18 +67,22 @@ class Writer {
                    (asked.empty() && draws.chance(percent));
         };
         reports_falsely_ = lives_with(Fault::false_reports, false_report_draws_, 10);
-        is_restored_ = lives_with(Fault::restore, restore_draws_, 5);
+        for (const Fault fault : {Fault::restore, Fault::set, Fault::restart})
+            if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
+        for (const Fault fault : {Fault::abort, Fault::unhealthy})
+            if (lives_with(fault, operation_draws_, 30)) disturbances_.push_back(fault);
     }
 
     void write(Span begin, Span end) {
-        const bool any =
-            std::any_of(weights_.begin(), weights_.end(), [](auto w) { return w > 0; });
-        for (Span at = begin; any && at < end; at = at + gap())
+        end_ = end;
+        for (Span at = begin; has_faults() && at < end; at = at + gap())
             add(at);
         for (std::uint64_t left = reports_falsely_ ? 1 + false_report_draws_.below(3) : 0; left > 0;
              --left)
             add_false_report(begin, end);
-        if (is_restored_) add_restore(begin, end);
+        for (const Fault operation : operations_)
+            for (std::uint64_t left = 1 + operation_draws_.below(2); left > 0; --left)
+                add_operation(operation, operation_draws_.between(begin, end));
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
     }
@@ -141,14 +145,33 @@ class Writer {
         tape_.episodes.push_back(episode);
     }
 
-    void add_restore(Span begin, Span end) {
-        const FaultKind& kind = kind_of(Fault::restore);
+    // An operation takes seconds, so faults that are spread over a life would seldom meet its
+    // steps.
+    void add_operation(Fault operation, Span at) {
         Episode episode;
-        episode.fault = Fault::restore;
-        episode.at = restore_draws_.between(begin, end);
-        episode.one = static_cast<std::uint8_t>(restore_draws_.below(std::max(tape_.replicas, 1U)));
-        episode.number = static_cast<std::uint32_t>(restore_draws_.below(kind.most + 1));
+        episode.fault = operation;
+        episode.at = at;
+        fill_in(episode);
+        // Most configurations work.
+        if (operation == Fault::set && operation_draws_.chance(50)) episode.number = 0;
         tape_.episodes.push_back(episode);
+        const auto soon = [&] {
+            return std::min(at + operation_draws_.between({}, seconds(6)), end_);
+        };
+        for (const Fault fault : disturbances_) {
+            episode = Episode{};
+            episode.fault = fault;
+            episode.at = soon();
+            fill_in(episode);
+            tape_.episodes.push_back(episode);
+        }
+        for (std::uint64_t left = has_faults() ? operation_draws_.below(3) : 0; left > 0; --left)
+            add(soon());
+    }
+
+    bool has_faults() const {
+        return std::any_of(weights_.begin(), weights_.end(),
+                           [](auto weight) { return weight > 0; });
     }
 
     // A node is lost with its pod and its network, and sometimes with its disk.
@@ -203,13 +226,15 @@ class Writer {
     Tape& tape_;
     Draws draws_;
     Draws false_report_draws_;
-    Draws restore_draws_;
+    Draws operation_draws_;
     std::uint64_t wanted_;
     std::array<std::uint64_t, faults_count> weights_{};
     std::uint64_t losses_left_ = 0;
     bool many_and_short_ = false;
-    bool reports_falsely_ = false;  // in this life some agent sends false reports
-    bool is_restored_ = false;      // in this life a person takes the cluster back to a snapshot
+    bool reports_falsely_ = false;     // in this life some agent sends false reports
+    std::vector<Fault> operations_;    // that a person asks for in this life
+    std::vector<Fault> disturbances_;  // that follow each of them
+    Span end_;
 };
 
 }  // namespace

@@ -52,6 +52,9 @@ Settings Agent::settings() const {
     settings.policy = world_.config.policy;
     settings.quota = Bytes{world_.config.quota_mib << 20};
     settings.backs_up = world_.config.backs_up;
+    settings.generation = generation_;
+    if (flaw_ == GenerationFlaw::unreadable) settings.generation_failure = "its file is damaged";
+    if (world_.config.begins_with_data) settings.begins_with = "restore of the first snapshot";
     return settings;
 }
 
@@ -80,11 +83,10 @@ void Agent::keep_time() {
 }
 
 void Agent::start() {
-    if (!may_open()) return world_.agent_ended(self_);
+    if (!may_open() || !load_generation()) return world_.agent_ended(self_);
     Volume& volume = world_.volumes[self_];
     ++life_;
     ++wake_guard_;
-    etcd_ = world_.cluster.binary(self_);
     alive_ = true;
     frozen_ = false;
     inbox_.clear();
@@ -114,6 +116,7 @@ void Agent::start() {
     started.fresh_lineage =
         Lineage{"lineage-" + std::to_string(world_.kernel.streams.draw(self_, Purpose::identity))};
     post(std::move(started));
+    report_health(std::exchange(is_healthy_, true));
     Happening next;
     next.target = self_;
     next.guard = life_;
@@ -183,10 +186,10 @@ void Agent::post(Observation observation) {
 }
 
 // What a stop means depends on the desired replicas. So they are read first, as the host does.
-void Agent::ask_to_stop() {
+void Agent::ask_to_stop(StopUrgency urgency) {
     const bool unread = !read_store();
     if (unread) posted_desired_.reset();  // posted once they can be read, even if unchanged
-    post(StopRequested{unread});
+    post(StopRequested{unread, urgency == StopUrgency::when_spared});
 }
 
 // Observations that wait for one sync share it, so only the first one adds the delay `before`.

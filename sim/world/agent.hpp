@@ -13,6 +13,7 @@
 #include "sim/kernel/kernel.hpp"
 #include "sim/ports/journal.hpp"
 #include "sim/world/disk.hpp"
+#include "sim/world/generations.hpp"
 #include "sim/world/parts.hpp"
 
 namespace quorate::sim {
@@ -29,6 +30,9 @@ struct CrashPlan {
 // The message that is lost: the request, which then has no effect, or the answer to a command that
 // was carried out.
 enum class LostOn : std::uint8_t { way_there, way_back };
+
+// when_spared: the pod is replaced, so its etcd may serve until the quorum can spare it.
+enum class StopUrgency : std::uint8_t { now, when_spared };
 
 // The engine of one agent, through all its lives. An assignment copies the state of the other
 // engine, but keeps the ports of its own agent.
@@ -101,8 +105,9 @@ class Agent final : private PartOfWorld,
     void break_off(std::uint8_t via);
     // False: no command with this number is on its way to another place.
     bool lose(std::uint64_t number, LostOn way);
-    void ask_to_stop();
-    void store_changed();  // its watch reports the change a little later
+    void ask_to_stop(StopUrgency urgency);
+    void report_health(bool is_healthy);  // when it has changed
+    void store_changed();                 // its watch reports the change a little later
     // Ends its watch, so that it lists anew; false: it has none.
     bool drop_watch();
     // Connects it to this API server at once; false: it has no watch, or is connected there
@@ -190,6 +195,11 @@ class Agent final : private PartOfWorld,
     void renew_lease(std::uint64_t fence);
     void leave(const std::string& why);
     Settings settings() const;
+    // operations.cpp; nullopt: the command has succeeded.
+    bool load_generation();
+    std::optional<Refused> prepare_data(const PrepareData& body);
+    std::optional<Refused> install_data(const InstallData& body);
+    void keep_generation(const KeepGeneration& body);
     // agent_peers.cpp: the counterpart of adapters/agent/peers.cpp.
     void begin_peers();
     void tick_peers();
@@ -217,7 +227,10 @@ class Agent final : private PartOfWorld,
     std::int64_t pace_ = usual_pace;
     Instant paced_since_;  // by the world's clock, when its clock was `ahead_` of it
     std::uint64_t life_ = 0;
-    Version etcd_;  // the release that this life found installed
+    Version etcd_;            // the release that this life found installed
+    OperationId generation_;  // that this life has started with
+    GenerationFlaw flaw_ = GenerationFlaw::none;
+    bool is_healthy_ = true;
     VolumeJournal journal_;
     OwnEngine engine_;
     std::deque<Observation> inbox_;

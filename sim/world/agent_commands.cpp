@@ -16,7 +16,8 @@ using Ended = std::variant<Done, Refused, Unknown>;
 // Commands that a steady cluster has no reason for.
 bool destroys(const CommandBody& body) {
     return std::holds_alternative<SetAsideData>(body) ||
-           std::holds_alternative<RebuildEtcd>(body) || std::holds_alternative<AddLearner>(body) ||
+           std::holds_alternative<InstallData>(body) || std::holds_alternative<RebuildEtcd>(body) ||
+           std::holds_alternative<AddLearner>(body) ||
            std::holds_alternative<PromoteMember>(body) ||
            std::holds_alternative<RemoveMember>(body) ||
            std::holds_alternative<DisarmCorrupt>(body) ||
@@ -110,7 +111,9 @@ void Agent::start_command(const Command& command) {
     next.payload = slot;
     Span delay = world_.kernel.streams.between(self_, Purpose::command_delay, milliseconds(1),
                                                milliseconds(15));
-    if (std::holds_alternative<RebuildEtcd>(command.body)) delay = seconds(2);
+    if (std::holds_alternative<RebuildEtcd>(command.body) ||
+        std::holds_alternative<PrepareData>(command.body))
+        delay = seconds(2);
     // An examination reads the whole log and the db.
     if (std::holds_alternative<ExamineDisk>(command.body))
         delay = delay + world_.cluster.medium(self_).slow * 16;
@@ -230,6 +233,7 @@ struct Agent::Execute {
         agent.answer(waiting, Done{}, std::move(result));
     }
     void refuse(Refusal why, const char* text) const { agent.answer(waiting, Refused{why, text}); }
+    void end(const std::optional<Refused>& no) const { no ? agent.answer(waiting, *no) : done(); }
     Volume& volume() const { return world.volumes[agent.self_]; }
     bool etcd_runs() const { return world.cluster.process(agent.self_).life != Life::down; }
     InUse in_use() const { return etcd_runs() ? InUse::yes : InUse::no; }
@@ -255,12 +259,18 @@ struct Agent::Execute {
             world.faults.felt(Fault::no_files);
             return refuse(Refusal::not_possible, "cannot start it: Too many open files");
         }
+        if (agent.flaw_ == GenerationFlaw::etcd_exits) {
+            done(EtcdSpawned{1});
+            return agent.post(EtcdExited{{ExitClass::bad_arguments, 2, 0, "unknown flag"}});
+        }
         EtcdFlags flags;
         flags.snapshot_count = world.config.snapshot_count;
         if (!etcd_runs()) world.cluster.start(agent.self_, body, flags, agent.etcd_);
         done(EtcdSpawned{static_cast<std::int32_t>(agent.life_ * 100 + 1)});
     }
-    void operator()(const StopEtcd&) const {
+    void operator()(const StopEtcd& body) const {
+        if (body.successor.value != 0 && world.cluster.able_leader() == agent.self_)
+            static_cast<void>(world.cluster.move_leader(agent.self_, body.successor));
         world.cluster.stop(agent.self_);
         done();
     }
@@ -384,12 +394,18 @@ struct Agent::Execute {
                    return std::nullopt;
                });
     }
-    void operator()(const PrepareData&) const { refuse(Refusal::not_possible, "not modelled"); }
-    void operator()(const InstallData&) const { refuse(Refusal::not_possible, "not modelled"); }
-    void operator()(const DiscardPreparedData&) const {
-        refuse(Refusal::not_possible, "not modelled");
+    void operator()(const PrepareData& body) const { end(agent.prepare_data(body)); }
+    void operator()(const InstallData& body) const { end(agent.install_data(body)); }
+    void operator()(const DiscardPreparedData& body) const {
+        if (volume().staged && volume().staged->operation == body.operation)
+            volume().staged.reset();
+        done();
     }
-    void operator()(const KeepGeneration&) const { refuse(Refusal::not_possible, "not modelled"); }
+    void operator()(const KeepGeneration& body) const {
+        if (agent.medium_fails()) return refuse(Refusal::disk, "cannot rename: Input/output error");
+        agent.keep_generation(body);
+        done();
+    }
     void operator()(const ProbeReplicas&) const {}
     void operator()(const AskPeers&) const {}
     void operator()(const RunBackup&) const {}

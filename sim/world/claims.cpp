@@ -79,6 +79,7 @@ bool World::force_delete(std::uint8_t o) {
     Pod& pod = pods[o];
     if (pod.phase != Pod::Phase::running || !agents[o]->alive() || pod.shadowed) return false;
     pod.shadowed = true;
+    pod.outdated = false;
     ++pod.incarnation;
     pod.phase = Pod::Phase::absent;
     pod.restarts = 0;
@@ -96,7 +97,8 @@ void World::trouble_host(const HostTrouble& trouble) {
             claims[o].terminating)
             finish_claim(o);
     }
-    if (!trouble.rolling) rollout_ = 0;
+    for (Pod& pod : pods)
+        pod.outdated = pod.outdated && trouble.rolling;
     if (before.no_set != trouble.no_set) store_changed();
 }
 

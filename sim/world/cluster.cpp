@@ -232,26 +232,32 @@ bool Cluster::rebuild(std::uint8_t o, const RebuildEtcd& how) {
     Volume& volume = volumes_[o];
     if (!volume.data || at(o).life != Life::down || !volume.identity) return false;
     if (volume.identity->epoch == how.epoch) return true;  // done before a crash
-    EtcdData next;
-    next.id = member_id(how.token, o);
-    next.cluster = ClusterId{mix(3, next.id.value)};
-    next.term = 1;
-    next.revision_base = volume.data->revision_base + how.bump.value;
-    next.log.push_back({1, 0, next.id.value, EntryKind::add_voter, o});
-    // A forced single member commits all that its log holds.
-    for (const LogEntry& entry : volume.data->log)
-        if (entry.kind == EntryKind::write)
-            next.log.push_back({1, 0, entry.payload, EntryKind::write, 0});
-    next.commit = next.last_index();
-    next.in_db = next.commit;
-    next.cluster_version = volume.data->cluster_version;
-    next.served = volume.data->served;
+    EtcdData next = cluster_of_one(*volume.data, how.token, o);
+    next.revision_base += how.bump.value;
     volume.set_aside.emplace_back("replaced-by-rebuild");
     volume.data = std::move(next);
     volume.identity->epoch = how.epoch;
     volume.identity->data_seen = true;
     volume.identity->high_water = LogPosition{};
     return true;
+}
+
+EtcdData Cluster::cluster_of_one(const EtcdData& source, const std::string& token, std::uint8_t o) {
+    EtcdData next;
+    next.id = member_id(token, o);
+    next.cluster = ClusterId{mix(3, next.id.value)};
+    next.term = 1;
+    next.revision_base = source.revision_base;
+    next.log.push_back({1, 0, next.id.value, EntryKind::add_voter, o});
+    // A forced single member commits all that its log holds.
+    for (const LogEntry& entry : source.log)
+        if (entry.kind == EntryKind::write)
+            next.log.push_back({1, 0, entry.payload, EntryKind::write, 0});
+    next.commit = next.last_index();
+    next.in_db = next.commit;
+    next.cluster_version = source.cluster_version;
+    next.served = source.served;
+    return next;
 }
 
 std::optional<std::uint8_t> Cluster::leader_of(std::uint8_t o) const {

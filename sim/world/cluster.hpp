@@ -189,6 +189,8 @@ class Cluster : private Footing {
     }
     // Replaces the data by that of a cluster of one member that keeps the content of this log.
     bool rebuild(std::uint8_t ordinal, const RebuildEtcd& how);
+    // The directory of a new cluster with this one member and all writes in the source's log.
+    EtcdData cluster_of_one(const EtcdData& source, const std::string& token, std::uint8_t ordinal);
 
     // Requests to client ports. `uid` identifies a request; EtcdWatcher::applied reports its end at
     // `via`.

@@ -101,6 +101,7 @@ struct EtcdData {
     // [consistent_index].
     std::vector<std::uint64_t> kept;
     std::uint64_t kept_index = 0;
+    OperationId restored_by;  // the restore that made this directory; 0: none did
 
     std::uint64_t last_index() const { return log.size(); }
     std::uint64_t last_term() const { return log.empty() ? 0 : log.back().term; }
@@ -128,12 +129,20 @@ struct Journal {
     bool flipped = false;  // a bit is wrong: the next life sets the journal aside
 };
 
+// The source of a restore on the volume of its seed, and what the agent has made of it.
+struct StagedRestore {
+    OperationId operation;
+    EtcdData data;
+    bool is_prepared = false;
+};
+
 struct Volume {
     std::optional<VolumeIdentity> identity;
     std::optional<VolumeIdentity> identity_before;  // the one before the last stamp
     std::optional<EtcdData> data;
     std::vector<std::string> set_aside;  // the reasons, oldest first
     Journal journal;
+    std::optional<StagedRestore> staged;
 };
 
 }  // namespace quorate::sim

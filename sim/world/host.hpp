@@ -17,9 +17,10 @@ struct Pod {
     std::uint64_t incarnation = 0;
     std::uint32_t restarts = 0;
     Instant started_at;
-    Instant killed_at;  // terminating: the end of its grace
-    bool held = false;  // its node is away, so the pod is not started
-    bool ran = false;   // its container is restarted: this is not a new pod
+    Instant killed_at;      // terminating: the end of its grace
+    bool held = false;      // its node is away, so the pod is not started
+    bool ran = false;       // its container is restarted: this is not a new pod
+    bool outdated = false;  // a rollout has yet to replace it
     // The pod was deleted by force and its process still lives. The lock beside the volume
     // (adapters/places/machine, FileLock) keeps the next pod of that name from doing anything.
     bool shadowed = false;

@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/mix.hpp"
 #include "core/parked.hpp"
-#include "core/rules/record_edits.hpp"
 #include "core/rules/recovery_plan.hpp"
+#include "sim/world/statefulset.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -58,12 +57,13 @@ void World::terminate_pod(std::uint8_t o) {
         agents[o]->die();  // an etcd that it left running ends with the pod
         return pod_is_gone(o);
     }
-    stop_agent(o);
+    stop_agent(o, o < store.desired.replicas && !host.no_set ? StopUrgency::when_spared
+                                                             : StopUrgency::now);
     pod.killed_at = kernel.now + config.pod_grace;
 }
 
-void World::stop_agent(std::uint8_t o) {
-    agents[o]->ask_to_stop();
+void World::stop_agent(std::uint8_t o, StopUrgency urgency) {
+    agents[o]->ask_to_stop(urgency);
     Happening kill;
     kill.kind = Kind::pod_kill;
     kill.target = o;
@@ -77,6 +77,7 @@ void World::pod_is_gone(std::uint8_t o) {
     pod.phase = Pod::Phase::absent;
     pod.restarts = 0;
     pod.ran = false;
+    pod.outdated = false;
     // A real controller that deletes claims would delete all of them when it scales to zero, which
     // is a pause. So the chart retains them, and here a person deletes those of unwanted replicas.
     const bool unwanted = o >= store.desired.replicas && store.desired.replicas > 0;
@@ -105,27 +106,29 @@ void World::reconcile() {
     faults.delete_what_filled();
     if (host.no_set) return;  // no controller manages the pods
     disrupt();
-    const bool ordered = store.desired.policy == PodManagement::ordered;
-    if (!ordered) {
-        for (std::uint8_t o = 0; o < size; ++o)
-            reconcile_pod(o);
-        return;
+    const bool asks_readiness = store.desired.policy == PodManagement::ordered || host.rolling;
+    ObservedPods observed{};
+    for (std::uint8_t o = 0; o < size; ++o) {
+        const Pod& pod = pods[o];
+        if (pod.phase == Pod::Phase::absent) continue;
+        observed[o] = {true, pod.phase == Pod::Phase::terminating,
+                       pod.phase == Pod::Phase::running && asks_readiness && ready(o),
+                       pod.outdated};
     }
-    for (std::uint8_t o = 0; o < store.desired.replicas && o < size; ++o) {
-        reconcile_pod(o);
-        if (pods[o].phase != Pod::Phase::running || !ready(o)) return;
-    }
-    for (std::uint8_t o = size; o-- > store.desired.replicas;) {
-        if (pods[o].phase == Pod::Phase::absent) continue;
-        return reconcile_pod(o);
+    const PodActions actions = reconcile_statefulset(store.desired, observed);
+    for (std::uint8_t o = 0; o < size; ++o) {
+        if (actions[o] == PodAction::create && !pods[o].held && may_be_made(o))
+            start_pod(o, Span{});
+        if (actions[o] != PodAction::remove) continue;
+        if (o < store.desired.replicas && network.store_is_away()) continue;
+        if (o < store.desired.replicas) faults.felt(Fault::rollout);
+        terminate_pod(o);
     }
 }
 
-void World::reconcile_pod(std::uint8_t o) {
-    Pod& pod = pods[o];
-    if (o >= store.desired.replicas) return terminate_pod(o);
-    if (pod.phase == Pod::Phase::absent && !pod.held && may_be_made(o)) start_pod(o, Span{});
-    if (pod.phase == Pod::Phase::waiting && !pod.held) start_pod(o, restart_wait(pod.restarts));
+void World::roll_out() {
+    for (Pod& pod : pods)
+        pod.outdated = pod.phase != Pod::Phase::absent;
 }
 
 void World::scale(std::uint32_t replicas) {
@@ -167,43 +170,6 @@ void World::losing(std::uint8_t o) {
     if (data && data->damage == Damage::none && !as_it_was_[o])
         as_it_was_[o] = AsItWas{volumes[o], oracles.has_lost(o)};
     oracles.losing(o);
-}
-
-bool World::restore(std::uint8_t from, std::uint32_t missing) {
-    if (!store.record || !is_founded(*store.record)) return false;
-    std::optional<EtcdData> snapshot = volumes[from].data;
-    if (!snapshot || snapshot->damage != Damage::none) return false;
-    const std::uint64_t kept =
-        snapshot->commit - std::min<std::uint64_t>(snapshot->commit, missing);
-    snapshot->log.resize(kept);
-    for (const auto& agent : agents)
-        agent->die();
-    // The rest is what tools/quorate/restored_volume.cpp does.
-    Volume& volume = volumes[0];
-    Facts facts;
-    facts.record = store.record;
-    ClusterRecord next = with_new_epoch(facts);
-    next.revision = RecordRevision{store.record->revision.value + 1};
-    ReplicaEntry& own = next.replicas[Ordinal{0}];
-    own.nonce = Nonce{mix(static_cast<std::uint64_t>(kernel.now.us), config.seed)};
-    own.nonce_next = Nonce{};
-    volume.identity = VolumeIdentity{};
-    volume.identity->lineage = next.lineage;
-    volume.identity->nonce = own.nonce;
-    volume.identity->record = next;
-    volume.data = std::move(snapshot);
-    RebuildEtcd how;
-    how.epoch = next.epoch;
-    how.token = next.token;
-    how.bump = LogIndex{1'000'000};
-    oracles.restoring(how);
-    if (!cluster.rebuild(0, how)) return false;
-    oracles.restored();
-    claimed(0);
-    store.swap({store.record->revision, next, Fence{}});
-    oracles.recorded(next);
-    store_changed();
-    return true;
 }
 
 bool World::bring_volumes_back() {
@@ -272,7 +238,7 @@ bool World::all_others_ready(std::uint8_t o) {
 }
 
 // Terminates running pods. An eviction from a drained node waits until a disruption budget of one
-// unavailable pod allows it. A rollout replaces each pod once all others are ready.
+// unavailable pod allows it.
 void World::disrupt() {
     if (network.store_is_away()) return;
     for (std::uint8_t o = 0; o < size; ++o) {
@@ -281,12 +247,6 @@ void World::disrupt() {
         faults.felt(Fault::drain);
         terminate_pod(o);
     }
-    if (!host.rolling || rollout_ == 0) return;
-    const auto o = static_cast<std::uint8_t>(rollout_ - 1);
-    if (pods[o].phase != Pod::Phase::running || !all_others_ready(o)) return;
-    --rollout_;
-    faults.felt(Fault::rollout);
-    terminate_pod(o);
 }
 
 void World::cut_store(std::uint8_t o, bool cut) {
@@ -440,6 +400,7 @@ std::string World::why_not_steady() const {
             return "replica " + std::to_string(int{o}) + (runs ? " still runs" : " does not run");
     }
     if (wanted == 0) return {};
+    if (std::string why = unfinished_operation(); !why.empty()) return why;
     const auto leader = cluster.able_leader();
     if (!leader) return "no member leads";
     const Process& lead = cluster.process(*leader);

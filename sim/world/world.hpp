@@ -18,6 +18,7 @@
 #include "sim/world/api.hpp"
 #include "sim/world/cluster.hpp"
 #include "sim/world/disk.hpp"
+#include "sim/world/generations.hpp"
 #include "sim/world/host.hpp"
 #include "sim/world/names.hpp"
 #include "sim/world/network.hpp"
@@ -39,8 +40,9 @@ struct Config {
     Span pod_grace = seconds(60);
     std::uint64_t quota_mib = 100;  // of each member's database, from its next start on
     Span put_period = milliseconds(500);
-    bool backs_up = false;         // the agents know a store for backups
-    Onlooker* onlooker = nullptr;  // must outlive the world
+    bool backs_up = false;          // the agents know a store for backups
+    bool begins_with_data = false;  // the cluster begins with a restore
+    Onlooker* onlooker = nullptr;   // must outlive the world
     std::vector<Released>* released_into = nullptr;
     // For tests of the oracles: another core, and an engine that does not store its journal.
     Step (*step)(State, const Event&) = &quorate::step;
@@ -89,7 +91,9 @@ class World final : private EtcdWatcher {
     // Breaks every connection of this replica; false: it has none.
     bool reset(std::uint8_t o);
     void delete_pod(std::uint8_t o);
-    void stop_agent(std::uint8_t o);  // SIGTERM to its container, SIGKILL after the grace
+    void stop_agent(std::uint8_t o,
+                    StopUrgency urgency =
+                        StopUrgency::now);  // SIGTERM to its container, SIGKILL after the grace
     void wipe(std::uint8_t o);
     void save(std::uint8_t o) { saved_[o] = volumes[o]; }
     bool roll_back(std::uint8_t o);
@@ -97,9 +101,11 @@ class World final : private EtcdWatcher {
     void claimed(std::uint8_t o) { as_it_was_[o].reset(); }  // its agent goes on with what is there
     // Puts each volume that lost data back as it was, as a person does; false: there is none.
     bool bring_volumes_back();
-    // Takes the cluster back to a snapshot, as `quorate restore` does: with the committed writes of
-    // this replica, but for the last ones. False: there is no cluster or no such data.
+    // What a person asks of the agents. Each returns false if no agent runs that could be asked.
+    // The snapshot has the committed writes of this replica, but for the last ones.
     bool restore(std::uint8_t from, std::uint32_t missing);
+    bool roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked);
+    bool abort_operation(std::uint8_t asked);
     void swap(std::uint8_t a, std::uint8_t b);
     void clone(std::uint8_t from, std::uint8_t to);
     // Installs another etcd for this replica and replaces its pod, as a rollout does.
@@ -114,7 +120,7 @@ class World final : private EtcdWatcher {
     bool lose_node(std::uint8_t o);     // for good: a new pod is started elsewhere
     bool force_delete(std::uint8_t o);
     bool set_retention(Retention now);
-    void roll_out() { rollout_ = store.desired.replicas; }
+    void roll_out();  // changes the StatefulSet's template
     void cut_store(std::uint8_t o, bool cut);
     bool change_content(std::uint8_t o);
     bool damage(std::uint8_t o, Damage kind);  // its files, while no etcd runs there
@@ -173,6 +179,7 @@ class World final : private EtcdWatcher {
     std::array<Pod, Network::size> pods;
     std::array<Claim, Network::size> claims;
     HostTrouble host;
+    Generations generations;
     Names names;
     std::uint32_t lost_answers_percent = 0;
     std::uint32_t conflicts_percent = 0;
@@ -198,7 +205,6 @@ class World final : private EtcdWatcher {
 
     // supervisor.cpp
     void reconcile();
-    void reconcile_pod(std::uint8_t o);
     void start_pod(std::uint8_t o, Span after);
     void terminate_pod(std::uint8_t o);
     void pod_is_gone(std::uint8_t o);
@@ -207,6 +213,11 @@ class World final : private EtcdWatcher {
     bool ready(std::uint8_t o);
     bool all_others_ready(std::uint8_t o);
     void disrupt();
+
+    // operations.cpp
+    std::optional<std::uint8_t> agent_to_ask(std::uint8_t preferred) const;
+    OperationId next_operation_id();
+    std::string unfinished_operation() const;
 
     // names.cpp
     void address_changed(std::uint8_t o);
@@ -241,7 +252,7 @@ class World final : private EtcdWatcher {
     // Before the volume lost data; absent once its agent goes on with what is left.
     std::array<std::optional<AsItWas>, Network::size> as_it_was_;
     Retention retention_;
-    std::uint32_t rollout_ = 0;  // how many pods are still to be replaced
+    std::uint64_t operations_ = 0;  // how many were asked for
     std::map<std::uint64_t, Request> requests_;
     std::uint64_t next_uid_ = 0;
     std::uint64_t next_write_ = 0;

@@ -20,6 +20,9 @@ test('core', executable('core_test',
   'core_partial_restore_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
+test('core_operations', executable('core_operations_test', 'core_operations_test.cpp',
+  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
+
 test('core_backup_run', executable('core_backup_run_test', 'core_backup_run_test.cpp',
   include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
 

@@ -1,0 +1,93 @@
+#include "sim/oracles/operations.hpp"
+
+#include <string>
+#include <utility>
+
+#include "core/rules/quorum.hpp"
+#include "sim/world/world.hpp"
+
+namespace quorate::sim {
+
+// Its etcd still runs after a planned stop was decided, or has not served since.
+bool OperationChecks::is_about_to_stop(std::uint8_t o) const {
+    if (stopping_[o] == 0) return false;
+    const std::uint64_t stopped = stopping_[o] - 1;
+    return world_.cluster.process(o).incarnation == stopped ||
+           world_.oracles.served_at(o) <= stopped_at_[o] + milliseconds(100);
+}
+
+// S23. A member that failed a moment ago counts as alive, since no agent can know better. A member
+// that another agent stops on purpose does not.
+void OperationChecks::stopping(std::uint8_t o) {
+    const State& state = world_.agents[o]->state();
+    const Facts& facts = state.facts;
+    const Instant now = world_.kernel.now;
+    if (state.restart.phase != RestartPhase::ending || !facts.desired) return;
+    const bool repeats = stopping_[o] == world_.cluster.process(o).incarnation + 1;
+    stopping_[o] = world_.cluster.process(o).incarnation + 1;
+    stopped_at_[o] = now;
+    const Instant since = world_.oracles.serves_since(o);
+    const bool is_needed =
+        world_.cluster.serves(o) && since != Instant{} && since + unknowable < now;
+    const bool could_wait = facts.desired->replicas >= 3 && o < facts.desired->replicas &&
+                            facts.halted_because.empty() && facts.record;
+    if (repeats || !is_needed || !could_wait) return;
+    // Without a record that holds, agents cannot agree on a turn.
+    const bool has_turns = !facts.record_unwritten && !record_was_changed_;
+    std::size_t voters = 0;
+    std::size_t others = 0;
+    for (const View& view : world_.cluster.process(o).conf) {
+        if (view.learner) continue;
+        ++voters;
+        const bool lives = world_.cluster.serves(view.ordinal) ||
+                           world_.oracles.served_at(view.ordinal) + unknowable > now;
+        if (view.ordinal != o && lives && !(has_turns && is_about_to_stop(view.ordinal))) ++others;
+    }
+    const bool surprised = world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > now;
+    if (others < quorum(voters) && !surprised)
+        findings_.report("S23", "the planned stop of " + name(o) + " leaves " +
+                                    std::to_string(others) + " of " + std::to_string(voters) +
+                                    " voters alive");
+}
+
+// S24.
+void OperationChecks::installing(std::uint8_t o, OperationId restore) {
+    if (record_was_changed_) return;
+    if (world_.cluster.process(o).life != Life::down)
+        findings_.report("S24", name(o) + " replaces the data of a running etcd");
+    if (stages_[restore.value] < OperationStage::committed)
+        findings_.report("S24", name(o) + " moves in the data of a restore that is not committed");
+}
+
+// S25.
+void OperationChecks::keeping(OperationId rollout) {
+    const OperationStage stage = stages_[rollout.value];
+    if (!record_was_changed_ && stage != OperationStage::committed && stage != OperationStage::done)
+        findings_.report("S25", "the configuration of a rollout that is not committed is kept");
+}
+
+// S25: a rollout is committed only when its configuration works.
+void OperationChecks::check_restarts(const ClusterRecord& record) {
+    const Operation& operation = *record.operation;
+    const auto& only = std::get<Rollout>(operation.what).only;
+    if (only && only->value >= world_.store.desired.replicas) return;
+    if (world_.generations.find(operation.id)->flaw != GenerationFlaw::none)
+        findings_.report("S25", "a rollout is committed although no replica can start with it");
+}
+
+void OperationChecks::recorded(const ClusterRecord& record) {
+    if (!record.operation || record_was_changed_) return;
+    const Operation& operation = *record.operation;
+    const auto [known, is_new] = stages_.emplace(operation.id.value, operation.stage);
+    const OperationStage before = std::exchange(known->second, operation.stage);
+    if (is_new || before == operation.stage) return;
+    if (before >= OperationStage::done || operation.stage < before)
+        findings_.report("S25", "the " + operation.title + " goes on after its end, or goes back");
+    if (operation.stage != OperationStage::committed) return;
+    const auto* restore = std::get_if<Restore>(&operation.what);
+    if (restore == nullptr) return check_restarts(record);
+    if (world_.cluster.able_leader() && !restore->without_quorum)
+        findings_.report("S24", "a restore is committed while a quorum serves the old data");
+}
+
+}  // namespace quorate::sim

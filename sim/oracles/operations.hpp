@@ -1,0 +1,37 @@
+// Checks operations and planned stops: S23, S24 and S25.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+
+#include "core/model/command.hpp"
+#include "sim/oracles/findings.hpp"
+#include "sim/world/network.hpp"
+#include "sim/world/parts.hpp"
+
+namespace quorate::sim {
+
+class OperationChecks : private PartOfOracles {
+  public:
+    OperationChecks(World& world, Findings& findings) : PartOfOracles(world, findings) {}
+
+    void stopping(std::uint8_t o);  // its agent has decided to stop etcd
+    void installing(std::uint8_t o, OperationId restore);
+    void keeping(OperationId rollout);
+    void recorded(const ClusterRecord& record);
+    // A fault has changed the record. What an operation does then is checked by S3 and S4 alone.
+    void record_changed() { record_was_changed_ = true; }
+
+  private:
+    bool is_about_to_stop(std::uint8_t o) const;
+    void check_restarts(const ClusterRecord& record);
+
+    std::map<std::uint64_t, OperationStage> stages_;  // the latest of each operation, by its id
+    // The incarnation of each etcd whose planned stop was decided, plus one.
+    std::array<std::uint64_t, Network::size> stopping_{};
+    std::array<Instant, Network::size> stopped_at_{};
+    bool record_was_changed_ = false;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,26 @@
+// The configurations that rolling restarts bring, as the place keeps them for its agents.
+#pragma once
+
+#include <cstdint>
+
+#include "core/base/ids.hpp"
+#include "core/base/small_map.hpp"
+
+namespace quorate::sim {
+
+// In the order of the numbers of the fault `set`.
+enum class GenerationFlaw : std::uint8_t {
+    none,
+    etcd_exits,     // etcd rejects one of its arguments
+    unreadable,     // the agent cannot load it, and says so
+    agent_crashes,  // before it can say anything
+};
+
+struct Generation {
+    GenerationFlaw flaw = GenerationFlaw::none;
+    Version etcd = {};  // 0: the installed release
+};
+
+using Generations = SmallMap<OperationId, Generation>;
+
+}  // namespace quorate::sim

@@ -1,0 +1,141 @@
+// Operations in a simulated world: what a person's command does before it asks an agent, and what
+// the agent's adapters do for the rows. The rows themselves are those of the product.
+#include "core/rules/operations.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mix.hpp"
+#include "sim/world/world.hpp"
+
+namespace quorate::sim {
+
+std::optional<std::uint8_t> World::agent_to_ask(std::uint8_t preferred) const {
+    const std::uint32_t replicas = store.desired.replicas;
+    for (std::uint32_t i = 0; i < replicas; ++i) {
+        const auto o = static_cast<std::uint8_t>((preferred + i) % replicas);
+        if (agents[o]->alive() && !agents[o]->frozen()) return o;
+    }
+    return std::nullopt;
+}
+
+OperationId World::next_operation_id() { return {mix(config.seed, ++operations_) | 1}; }
+
+bool World::restore(std::uint8_t from, std::uint32_t missing) {
+    const auto seed = agent_to_ask(from);
+    std::optional<EtcdData> snapshot = volumes[from].data;
+    if (!seed || !snapshot || !store.record || !is_founded(*store.record)) return false;
+    const auto& running = store.record->operation;
+    const bool is_busy = running && !has_ended(*running);
+    Operation request;
+    request.id = next_operation_id();
+    request.epoch = store.record->epoch;
+    request.title = "restore of a snapshot";
+    const bool lacks_quorum = agents[*seed]->state().cluster.phase == ClusterPhase::parked;
+    request.what = Restore{Ordinal{*seed}, false, lacks_quorum};
+    // A damaged snapshot is as good as none, and a running restore keeps its own.
+    if (snapshot->damage == Damage::none && !is_busy) {
+        snapshot->log.resize(snapshot->commit - std::min<std::uint64_t>(snapshot->commit, missing));
+        volumes[*seed].staged = StagedRestore{request.id, std::move(*snapshot)};
+    }
+    agents[*seed]->post(OperationRequested{std::move(request)});
+    return true;
+}
+
+bool World::roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked) {
+    const auto agent = agent_to_ask(asked);
+    if (!agent) return false;
+    Operation request;
+    request.id = next_operation_id();
+    request.title = generation.etcd == Version{} ? "change of settings" : "upgrade of etcd";
+    request.what = Rollout{only};
+    generations[request.id] = generation;
+    agents[*agent]->post(OperationRequested{std::move(request)});
+    return true;
+}
+
+bool World::abort_operation(std::uint8_t asked) {
+    const auto agent = agent_to_ask(asked);
+    if (!agent || !store.record || !store.record->operation) return false;
+    agents[*agent]->post(CancelRequested{store.record->operation->id});
+    return true;
+}
+
+// L1: an operation ends without its command, and leaves nothing behind.
+std::string World::unfinished_operation() const {
+    if (!store.record) return {};
+    if (store.record->turn)
+        return name(static_cast<std::uint8_t>(store.record->turn->value)) + " still has the turn";
+    const auto& operation = store.record->operation;
+    if (operation && !has_ended(*operation)) return "the " + operation->title + " has not ended";
+    for (std::uint8_t o = 0; o < store.desired.replicas; ++o) {
+        if (pods[o].phase == Pod::Phase::terminating)
+            return "the pod of " + name(o) + " still terminates";
+        if (!operation || operation->stage == OperationStage::done) continue;
+        const Settings& settings = agents[o]->state().facts.settings;
+        if (settings.generation == operation->id && settings.generation_failure.empty())
+            return name(o) + " still runs the configuration of a rollout that was reverted";
+    }
+    return {};
+}
+
+// False: the agent crashes before it has done anything.
+bool Agent::load_generation() {
+    const auto& record = world_.store.record;
+    generation_ = record ? generation_to_start(*record, Ordinal{self_}) : OperationId{};
+    const Generation* generation = world_.generations.find(generation_);
+    flaw_ = generation == nullptr ? GenerationFlaw::none : generation->flaw;
+    const bool has_etcd = generation != nullptr && generation->etcd != Version{};
+    etcd_ = has_etcd ? generation->etcd : world_.cluster.binary(self_);
+    return flaw_ != GenerationFlaw::agent_crashes;
+}
+
+void Agent::report_health(bool is_healthy) {
+    if (is_healthy == is_healthy_) return;
+    is_healthy_ = is_healthy;
+    post(HealthChecked{is_healthy ? "" : "etcd takes no new connections"});
+}
+
+std::optional<Refused> Agent::prepare_data(const PrepareData& body) {
+    if (medium_fails()) return Refused{Refusal::disk, "cannot write: Input/output error"};
+    std::optional<StagedRestore>& staged = world_.volumes[self_].staged;
+    const auto& record = state().facts.record;
+    if (world_.config.begins_with_data && record && !is_founded(*record))
+        staged = StagedRestore{body.operation, {}};
+    if (!staged || staged->operation != body.operation)
+        return Refused{Refusal::not_possible, "the snapshot is missing"};
+    if (staged->is_prepared) return std::nullopt;
+    staged->data = world_.cluster.cluster_of_one(staged->data, body.token, self_);
+    // The jump grows with the time, as the product's does.
+    staged->data.revision_base =
+        static_cast<std::uint64_t>(body.served.value + world_.kernel.now.us);
+    staged->data.restored_by = body.operation;
+    staged->is_prepared = true;
+    return std::nullopt;
+}
+
+std::optional<Refused> Agent::install_data(const InstallData& body) {
+    if (medium_fails()) return Refused{Refusal::disk, "cannot rename: Input/output error"};
+    Volume& volume = world_.volumes[self_];
+    if (!volume.data || volume.data->restored_by != body.operation) {
+        if (!volume.staged || volume.staged->operation != body.operation ||
+            !volume.staged->is_prepared)
+            return Refused{Refusal::not_possible, "the prepared data is missing"};
+        world_.oracles.installing(self_, body.operation, volume.staged->data);
+        if (volume.data) volume.set_aside.emplace_back("replaced-by-restore");
+        volume.data = std::exchange(volume.staged, std::nullopt)->data;
+        world_.claimed(self_);
+    }
+    volume.identity_before = std::exchange(volume.identity, body.identity);
+    return std::nullopt;
+}
+
+void Agent::keep_generation(const KeepGeneration& body) {
+    world_.oracles.keeping(body.generation);
+    const Generation* generation = world_.generations.find(body.generation);
+    if (generation == nullptr || generation->etcd == Version{}) return;
+    for (std::uint8_t o = 0; o < World::size; ++o)
+        world_.cluster.install(o, generation->etcd);
+}
+
+}  // namespace quorate::sim
