@@ -33,11 +33,14 @@ bool stop_is_unwanted(const State& state) {
     return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state));
 }
 // A rollout must first know which generation this replica runs, or the next one would be restarted
-// in its place.
+// in its place. Outside of a rollout, a replica that waits for a person has no use for the turn.
 bool own_turn_is_over(const State& state) {
-    return has_turn(state) && own_member_serves(state) && !cannot_write(state) &&
-           (running_rollout(state.facts) == nullptr || own_entry(state.facts) == nullptr ||
-            own_entry(state.facts)->ready_for == state.facts.record->operation->id);
+    if (!has_turn(state) || cannot_write(state)) return false;
+    if (running_rollout(state.facts) == nullptr)
+        return own_member_serves(state) || state.replica.phase == ReplicaPhase::parked;
+    const ReplicaEntry* entry = own_entry(state.facts);
+    return own_member_serves(state) && entry != nullptr &&
+           entry->ready_for == state.facts.record->operation->id;
 }
 // While a rollout is open, the silence of the holder reverts it first (T05).
 bool turn_is_abandoned(const State& state) {
@@ -159,7 +162,7 @@ constexpr Rule<RestartState> rules[] = {
     {Y02,  idle,     generation_is_unwanted,     note_time, waiting,
            "this replica must restart with another configuration; waits for its turn"},
     {Y03,  idle,     own_turn_is_over,           end_turn,  idle,
-           "the replica serves again after its restart; gives the turn back"},
+           "the restart of this replica is over; gives the turn back"},
     {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
            "the replica with the turn did not come back; frees the turn"},
 

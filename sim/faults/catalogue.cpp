@@ -148,6 +148,8 @@ constexpr FaultKind kinds[] = {
     {roll_upgrade,   "roll upgrade",  person,  operator_step, Shape::replica_release, at_once, 30'616, 0, ""},
     {Fault::abort,   "abort",         person,  operator_step, Shape::replica,        at_once, 0, 0,       ""},
     {unhealthy,      "unhealthy",     process, transient,     Shape::replica,        lasting, 0, 0,       ""},
+    // As "delete pod", but the agent may use the grace period to wait for the quorum.
+    {replace_pod,    "replace pod",   host,    operator_step, Shape::replica,        at_once, 0, 0,       ""},
 };
 // clang-format on
 

@@ -136,6 +136,7 @@ enum class Fault : std::uint8_t {
     roll_upgrade,
     abort,
     unhealthy,
+    replace_pod,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);

@@ -93,6 +93,9 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::delete_pod:
             world_.delete_pod(one);
             return true;
+        case Fault::replace_pod:
+            world_.delete_pod(one, StopUrgency::when_spared);
+            return true;
         case Fault::scale:
             world_.scale(episode.number);
             return true;

@@ -36,7 +36,9 @@ struct Line {
     }
     std::string operator()(const KeepGeneration&) const { return "keeps the new configuration"; }
     std::string operator()(const ExitAgent&) const {
-        const bool is_planned = world.agents[agent]->state().restart.phase != RestartPhase::idle;
+        const State& state = world.agents[agent]->state();
+        const bool is_planned =
+            state.restart.phase != RestartPhase::idle && !state.facts.stop_is_deferred;
         return is_planned ? name(agent) + " restarts as planned" : std::string();
     }
     std::string operator()(const WriteRecord& body) const {

@@ -67,9 +67,9 @@ class Writer {
                    (asked.empty() && draws.chance(percent));
         };
         reports_falsely_ = lives_with(Fault::false_reports, false_report_draws_, 10);
-        for (const Fault fault : {Fault::restore, Fault::set, Fault::restart})
+        for (const Fault fault : {Fault::restore, Fault::set, Fault::restart, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
-        for (const Fault fault : {Fault::abort, Fault::unhealthy})
+        for (const Fault fault : {Fault::abort, Fault::unhealthy, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 30)) disturbances_.push_back(fault);
     }
 

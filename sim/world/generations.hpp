@@ -13,12 +13,13 @@ enum class GenerationFlaw : std::uint8_t {
     none,
     etcd_exits,     // etcd rejects one of its arguments
     unreadable,     // the agent cannot load it, and says so
-    agent_crashes,  // before it can say anything
+    agent_crashes,  // before it can say anything; after three starts it counts as unreadable
 };
 
 struct Generation {
     GenerationFlaw flaw = GenerationFlaw::none;
     Version etcd = {};  // 0: the installed release
+    std::uint32_t crashes = 0;
 };
 
 using Generations = SmallMap<OperationId, Generation>;

@@ -83,8 +83,10 @@ std::string World::unfinished_operation() const {
 bool Agent::load_generation() {
     const auto& record = world_.store.record;
     generation_ = record ? generation_to_start(*record, Ordinal{self_}) : OperationId{};
-    const Generation* generation = world_.generations.find(generation_);
+    Generation* generation = world_.generations.find(generation_);
     flaw_ = generation == nullptr ? GenerationFlaw::none : generation->flaw;
+    if (flaw_ == GenerationFlaw::agent_crashes && ++generation->crashes > 3)
+        flaw_ = GenerationFlaw::unreadable;
     const bool has_etcd = generation != nullptr && generation->etcd != Version{};
     etcd_ = has_etcd ? generation->etcd : world_.cluster.binary(self_);
     return flaw_ != GenerationFlaw::agent_crashes;

@@ -47,7 +47,7 @@ void World::pod_starts(std::uint8_t o) {
     agents[o]->start();
 }
 
-void World::terminate_pod(std::uint8_t o) {
+void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
     Pod& pod = pods[o];
     if (pod.phase == Pod::Phase::terminating || pod.phase == Pod::Phase::absent) return;
     const bool runs = agents[o]->alive() && !pod.shadowed;
@@ -57,8 +57,7 @@ void World::terminate_pod(std::uint8_t o) {
         agents[o]->die();  // an etcd that it left running ends with the pod
         return pod_is_gone(o);
     }
-    stop_agent(o, o < store.desired.replicas && !host.no_set ? StopUrgency::when_spared
-                                                             : StopUrgency::now);
+    stop_agent(o, o < store.desired.replicas && !host.no_set ? urgency : StopUrgency::now);
     pod.killed_at = kernel.now + config.pod_grace;
 }
 
@@ -122,7 +121,7 @@ void World::reconcile() {
         if (actions[o] != PodAction::remove) continue;
         if (o < store.desired.replicas && network.store_is_away()) continue;
         if (o < store.desired.replicas) faults.felt(Fault::rollout);
-        terminate_pod(o);
+        terminate_pod(o, StopUrgency::when_spared);
     }
 }
 
@@ -143,7 +142,7 @@ void World::set_policy(PodManagement policy) {
     reconcile();
 }
 
-void World::delete_pod(std::uint8_t o) { terminate_pod(o); }
+void World::delete_pod(std::uint8_t o, StopUrgency urgency) { terminate_pod(o, urgency); }
 
 void World::upgrade(std::uint8_t o, Version version) {
     cluster.install(o, version);
@@ -245,7 +244,7 @@ void World::disrupt() {
         if (!host.drained[o] || pods[o].phase != Pod::Phase::running || !all_others_ready(o))
             continue;
         faults.felt(Fault::drain);
-        terminate_pod(o);
+        terminate_pod(o, StopUrgency::when_spared);
     }
 }
 

@@ -90,7 +90,7 @@ class World final : private EtcdWatcher {
     }
     // Breaks every connection of this replica; false: it has none.
     bool reset(std::uint8_t o);
-    void delete_pod(std::uint8_t o);
+    void delete_pod(std::uint8_t o, StopUrgency urgency = StopUrgency::now);
     void stop_agent(std::uint8_t o,
                     StopUrgency urgency =
                         StopUrgency::now);  // SIGTERM to its container, SIGKILL after the grace
@@ -206,7 +206,7 @@ class World final : private EtcdWatcher {
     // supervisor.cpp
     void reconcile();
     void start_pod(std::uint8_t o, Span after);
-    void terminate_pod(std::uint8_t o);
+    void terminate_pod(std::uint8_t o, StopUrgency urgency);
     void pod_is_gone(std::uint8_t o);
     void pod_starts(std::uint8_t o);
     void restart_container(std::uint8_t o);
