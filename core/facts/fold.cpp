@@ -436,6 +436,13 @@ bool is_conflict(const CommandEnded& ended) {
     return refused != nullptr && refused->refusal == Refusal::conflict;
 }
 
+// Restored data belongs to a new member. The last answer of the old one must not get into the
+// record as its identity.
+void forget_former_member(State& state) {
+    state.replica.condemned = false;
+    if (ProbeFact* own = state.facts.probes.find(state.facts.settings.self)) own->status = {};
+}
+
 void note_operation_step(State& state, const Command& command, const CommandEnded& ended) {
     OperationFacts& facts = state.facts.operations;
     const bool done = std::holds_alternative<Done>(ended.outcome);
@@ -451,7 +458,7 @@ void note_operation_step(State& state, const Command& command, const CommandEnde
         note(prepare->operation, facts.prepared, state.restore.retry_at);
     if (const auto* install = std::get_if<InstallData>(&command.body)) {
         note(install->operation, facts.installed, state.restore.retry_at);
-        if (done) state.replica.condemned = false;  // the restored data belongs to a new member
+        if (done) forget_former_member(state);
     }
     if (const auto* keep = std::get_if<KeepGeneration>(&command.body)) {
         facts.failure = text_of(ended.outcome);

@@ -344,6 +344,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     // id  while               when                           do                   then                because
     {R30,  gathering,          agent_is_to_stop,              start_over,          examining,          "the agent was asked to stop"},
     {R31,  gathering,          store_stays_behind,            start_over,          examining,          "the cluster record was rolled back"},
+    {J19,  gathering,          restore_stops_etcd,            start_over,          examining,          "the cluster begins with a restore"},
     {R05,  gathering,          cluster_is_founded,            start_over,          examining,          "the initial members have been chosen"},
     {wait, gathering,          record_is_busy},
     {wait, gathering,          empty_volume_cannot_be_recorded},
@@ -373,6 +374,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {R38,  awaiting_admission, record_is_missing,             stop_waiting,        examining,          "the cluster record is missing"},
     {R39,  awaiting_admission, store_stays_behind,            stop_waiting,        examining,          "the cluster record was rolled back"},
     {R40,  awaiting_admission, another_is_rebuilt_from,       stop_waiting,        examining,          "the cluster is being rebuilt from another replica"},
+    {J20,  awaiting_admission, restore_stops_etcd,            stop_waiting,        examining,          "a restore replaces the cluster that this replica asked to join"},
     {R16,  awaiting_admission, admission_is_granted,          stop_waiting,        examining,          "the replica was added as a learner"},
     {wait, awaiting_admission, last_request_is_pending},
     {R41,  awaiting_admission, replica_is_undesired,          stop_waiting,        examining,          "the replica is no longer desired"},

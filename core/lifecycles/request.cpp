@@ -131,7 +131,7 @@ using enum RuleId;
 
 // clang-format off
 constexpr Rule<RequestState> rules[] = {
-    // id  while       when                           do                   then
+    // id  while       when                           do                   then, and because
     {O01,  idle,       request_is_new,                take_request,        recording,
            "a person has asked for an operation"},
     {O02,  idle,       cancellation_is_new,           take_cancellation,   cancelling,

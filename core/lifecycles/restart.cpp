@@ -155,7 +155,7 @@ using enum RuleId;
 
 // clang-format off
 constexpr Rule<RestartState> rules[] = {
-    // id  while     when                        do         then
+    // id  while     when                        do         then, and because
     {wait, idle,     agent_is_stopping},
     {Y01,  idle,     stop_is_deferred,           note_time, waiting,
            "the agent was asked to stop; etcd serves until the quorum can spare it"},

@@ -135,6 +135,13 @@ bool installation_is_under_way(const State& state) { return in_flight<InstallDat
 bool data_is_installed(const State& state) {
     return state.facts.operations.installed == id_of(state);
 }
+bool installed_data_is_unexamined(const State& state) {
+    return data_is_installed(state) && !state.facts.disk;
+}
+// Once the new epoch is in the record, the other replicas' data no longer counts.
+bool installed_data_is_damaged(const State& state) {
+    return data_is_installed(state) && state.facts.disk->shape != DiskShape::whole;
+}
 bool installation_is_due(const State& state) {
     return retry_is_due(state) && !volume_is_in_use(state);
 }
@@ -200,6 +207,9 @@ void discard_data(const State& state, RestoreTurn& turn) {
 void fail_by_data(const State& state, RestoreTurn& turn) {
     fail(state, turn, state.facts.operations.failure);
 }
+void fail_by_damage(const State& state, RestoreTurn& turn) {
+    fail(state, turn, "the restored data is damaged: " + state.facts.disk->fault);
+}
 std::string seed_of(const State& state) {
     return "replica " + std::to_string(running_restore(state.facts)->seed.value);
 }
@@ -232,63 +242,66 @@ using enum RuleId;
 
 // clang-format off
 constexpr Rule<RestoreState> rules[] = {
-    // id  while       when                        do             then
-    {W01,  idle,       etcd_is_to_stop,            name_it,       holding,
+    // id  while       when                        do              then, and because
+    {W01,  idle,       etcd_is_to_stop,            name_it,        holding,
            "a restore needs every member to stop; stops etcd"},
-    {W02,  idle,       own_restore_is_open,        name_it,       preparing,
+    {W02,  idle,       own_restore_is_open,        name_it,        preparing,
            "this replica is the seed of a restore"},
-    {W03,  idle,       seed_is_lost,               fail_by_seed,  idle,
+    {W03,  idle,       seed_is_lost,               fail_by_seed,   idle,
            "the restore fails, and nothing was changed"},
-    {W04,  idle,       preparation_takes_too_long, fail_by_time,  idle,
+    {W04,  idle,       preparation_takes_too_long, fail_by_time,   idle,
            "the restore fails, and nothing was changed"},
-    {W05,  idle,       prepared_data_is_left,      discard_data,  idle,
+    {W05,  idle,       prepared_data_is_left,      discard_data,   idle,
            "the restore has ended; deletes its temporary files"},
 
-    {W06,  preparing,  restore_is_not_open,        forget,        idle,
+    {W06,  preparing,  restore_is_not_open,        forget,         idle,
            "the restore needs no more preparation"},
     {wait, preparing,  preparation_is_under_way},
     {wait, preparing,  cannot_write},
-    {W07,  preparing,  data_is_unusable,           fail_by_data,  preparing,
+    {W07,  preparing,  data_is_unusable,           fail_by_data,   preparing,
            "the source of the restore cannot be used, and nothing was changed"},
-    {W08,  preparing,  preparation_takes_too_long, fail_by_time,  preparing,
+    {W08,  preparing,  preparation_takes_too_long, fail_by_time,   preparing,
            "the restore fails, and nothing was changed"},
-    {W09,  preparing,  data_is_prepared,           ask_to_stop,   preparing,
+    {W09,  preparing,  data_is_prepared,           ask_to_stop,    preparing,
            "the data of the restore is prepared; asks every replica to stop etcd"},
-    {W10,  preparing,  retry_is_due,               prepare_data,  preparing,
+    {W10,  preparing,  retry_is_due,               prepare_data,   preparing,
            "prepares the data of the restore beside the data that is in use"},
 
-    {W11,  holding,    restore_has_ended,          forget,        idle,
+    {W11,  holding,    restore_has_ended,          forget,         idle,
            "the restore has ended; etcd may start"},
-    {W12,  holding,    stopping_takes_too_long,    fail_by_stops, holding,
+    {W12,  holding,    stopping_takes_too_long,    fail_by_stops,  holding,
            "the restore fails, and the old data serves again"},
-    {W13,  holding,    seed_is_silent_too_long,    park,          parked,
+    {W13,  holding,    seed_is_silent_too_long,    park,           parked,
            "the restore waits for a person"},
     {wait, holding,    volume_is_in_use},
-    {W14,  holding,    own_restore_is_committed,   install_data,  installing,
+    {W14,  holding,    own_restore_is_committed,   install_data,   installing,
            "sets the old data aside and moves the restored data in"},
     {wait, holding,    cannot_write},
-    {W15,  holding,    stop_is_unrecorded,         record_stop,   holding,
+    {W15,  holding,    stop_is_unrecorded,         record_stop,    holding,
            "etcd has stopped for the restore; writes that to the record"},
     {wait, holding,    another_is_the_seed},
-    {W16,  holding,    data_is_unusable,           fail_by_data,  holding,
+    {W16,  holding,    data_is_unusable,           fail_by_data,   holding,
            "the data of the restore is lost, and the old data serves again"},
-    {W17,  holding,    data_is_unchecked,          prepare_data,  holding,
+    {W17,  holding,    data_is_unchecked,          prepare_data,   holding,
            "the agent was restarted during a restore; checks the prepared data"},
-    {W18,  holding,    old_quorum_is_gone,         commit,        holding,
+    {W18,  holding,    old_quorum_is_gone,         commit,         holding,
            "no quorum can serve the old data any more; commits the restore"},
 
     {wait, installing, installation_is_under_way},
-    {W19,  installing, installation_is_void,       forget,        idle,
+    {W19,  installing, installation_is_void,       forget,         idle,
            "the restore has ended; the volume is examined before etcd starts"},
     {wait, installing, cannot_write},
-    {W20,  installing, data_is_installed,          open_epoch,    installing,
+    {wait, installing, installed_data_is_unexamined},
+    {W24,  installing, installed_data_is_damaged,  fail_by_damage, installing,
+           "the restore fails, and the other replicas go on with the old data"},
+    {W20,  installing, data_is_installed,          open_epoch,     installing,
            "the restored data is in place; writes the new epoch to the record"},
-    {W21,  installing, data_is_unusable,           fail_by_data,  installing,
+    {W21,  installing, data_is_unusable,           fail_by_data,   installing,
            "the data of the restore is lost, and the old data serves again"},
-    {W22,  installing, installation_is_due,        install_data,  installing,
+    {W22,  installing, installation_is_due,        install_data,   installing,
            "the restored data could not be moved in; tries again"},
 
-    {W23,  parked,     seed_is_back,               forget,        idle,
+    {W23,  parked,     seed_is_back,               forget,         idle,
            "the restore has ended; etcd may start"},
 };
 // clang-format on

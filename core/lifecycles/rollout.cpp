@@ -162,7 +162,7 @@ using enum RuleId;
 
 // clang-format off
 constexpr Rule<RolloutState> rules[] = {
-    // id  while    when                         do               then
+    // id  while    when                         do               then, and because
     {T01,  idle,    rollout_is_running,          name_it,         rolling,
            "a rolling restart is under way"},
 

@@ -244,7 +244,7 @@ void World::disrupt() {
         if (!host.drained[o] || pods[o].phase != Pod::Phase::running || !all_others_ready(o))
             continue;
         faults.felt(Fault::drain);
-        terminate_pod(o, StopUrgency::when_spared);
+        terminate_pod(o, StopUrgency::now);  // a node that shuts down grants little time
     }
 }
 

@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by a run of suite `mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -9,7 +9,8 @@ mutated_core = [
   'core/lifecycles/process.cpp', 'core/lifecycles/membership_change.cpp', 'core/lifecycles/replica.cpp', 'core/lifecycles/space.cpp',
   'core/lifecycles/volume.cpp', 'core/rules/content.cpp', 'core/rules/identity.cpp', 'core/rules/intent.cpp', 'core/rules/looking.cpp',
   'core/rules/membership_plan.cpp', 'core/rules/readiness.cpp', 'core/rules/record_edits.cpp', 'core/rules/recovery_plan.cpp',
-  'core/rules/volume_table.cpp', 'core/step.cpp']
+  'core/rules/volume_table.cpp', 'core/step.cpp',
+  'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',

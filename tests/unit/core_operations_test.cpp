@@ -245,11 +245,27 @@ TEST(Restore, OpensAnEpochThatOnlyTheInstalledVolumeContinues) {
     State state = installing();
     const Nonce nonce = command_of<InstallData>(turn_restore(state)).identity.nonce;
     state.facts.operations.installed = id;
+    state.facts.disk = disk();
     EXPECT_EQ("W20", answer(turn_restore(state)));
     const ClusterRecord record = written(turn_restore(state));
     EXPECT_EQ(Epoch{3}, record.epoch);
     EXPECT_EQ(nonce, record.replicas.find(Ordinal{0})->nonce);
     EXPECT_EQ(done, record.operation->stage);
+}
+TEST(Restore, OpensNoEpochBeforeTheInstalledDataWasFoundWhole) {
+    State state = installing();
+    state.facts.operations.installed = id;
+    EXPECT_EQ("none", answer(turn_restore(state)));
+    state.facts.disk = disk();
+    state.facts.disk->shape = DiskShape::unreadable;
+    EXPECT_EQ("W24", answer(turn_restore(state)));
+}
+TEST(Restore, EndsEveryOtherWaitOfAReplica) {
+    State state = holding(stopping, 0);
+    state.replica.phase = ReplicaPhase::gathering;
+    EXPECT_EQ("J19 -> examining", moved(turn_replica(state)));
+    state.replica.phase = ReplicaPhase::awaiting_admission;
+    EXPECT_EQ("J20 -> examining", moved(turn_replica(state)));
 }
 TEST(Restore, ThatWasCancelledOpensNoEpoch) {
     State state = installing();
