@@ -61,9 +61,6 @@ constexpr int exit_journal = 6;
 
 constexpr Span jump_worth_logging = seconds(10);
 
-// Longer than a call to any store takes.
-constexpr Span last_write_wait = seconds(6);
-
 int fail(const Failure& failure, int code) {
     std::fprintf(stderr, "quorate: %s: %s\n", failure.where.c_str(), failure.what.c_str());
     return code;
@@ -123,12 +120,15 @@ class Agent {
                        if (backup_) backup_->run(wanted);
                    }}),
           engine_({*journal_, outbox_, clock_}, std::move(state), {.digest = wire::digest}),
-          feed_(loop_, *store_, shared.watch(loop_), *log_, config_.desired_wait,
+          feed_(shared.watch(loop_), *log_,
                 {[this](Observation o) { post(std::move(o)); },
                  [this]() -> const Facts& { return engine_.state().facts; }}),
           wake_timer_(loop_),
           tick_timer_(loop_),
-          stop_signals_(loop_, {SIGTERM, SIGINT}) {
+          stop_(loop_, std::move(shared.stop), config_.desired_wait, *log_,
+                {[this](Observation o) { post(std::move(o)); },
+                 [this](const Desired& desired) { feed_.desired_is(desired); },
+                 [this](std::string reason) { leave(std::move(reason)); }}) {
         journal_->on_record([this](const Record& record) { log_record(record); });
         if (config_.certificates)
             certificates_.emplace(
@@ -159,7 +159,7 @@ class Agent {
         post(AgentStarted{settings_, random_number(), random_uuid()});
         if (auto watched = feed_.start(); !watched) return fail(watched.error(), exit_failed);
         if (auto served = serve_people(); !served) return fail(served.error(), exit_failed);
-        stop_signals_.listen([this](int) { stop_asked(); });
+        stop_.listen();
         pass_signals_on();
         tick();
         if (certificates_) certificates_->start();
@@ -279,6 +279,9 @@ class Agent {
         report_health();
         outbox_.former_data().others_serve(others_serve(engine_.state()));
         if (!expects_peers()) peer_reported_at_ = clock::since_boot();
+        // The control plane stops first, for a restart as for a removal. While a stop waits for
+        // the quorum, the control plane serves too.
+        if (control_plane_ && engine_.state().facts.stop_requested) control_plane_->leave([] {});
         if (control_plane_) control_plane_->etcd_is(use_of_etcd());
         if (service_) service_->publish(engine_.state(), surroundings());
         if (conditions_)
@@ -370,14 +373,6 @@ class Agent {
         wake_timer_.set(std::max(Span{}, at - clock_.now()), [this] { post(TimerFired{}); });
     }
 
-    void stop_asked() {
-        if (feed_.stop_asked_at() != Instant{}) return;
-        // The control plane stops first, for a restart as for a removal. The store is asked
-        // meanwhile.
-        if (control_plane_) control_plane_->leave([] {});
-        feed_.request_stop();
-    }
-
     void pass_signals_on() {
         if (!control_plane_) return;
         passed_on_.emplace(loop_, std::initializer_list<int>{SIGHUP, SIGUSR1, SIGUSR2});
@@ -395,7 +390,7 @@ class Agent {
             if (backup_) backup_->refresh();
             health_.tick(engine_.state(), outbox_.etcd_pid());
             publish();  // indexes change without events; this shows them to people
-            leave_without_last_write();
+            stop_.tick(engine_.state(), outbox_.etcd_pid() != 0);
             announce();
             tick();
         });
@@ -411,21 +406,6 @@ class Agent {
             log_->line(log::Level::warning, notice.text);
             if (notices_) notices_->report(std::move(notice));
         }
-    }
-
-    // After etcd has ended, the agent only has to write etcd's last position to the record. If it
-    // may no longer do that, or the store is down, it would try until it is killed. To exit now is
-    // like a crash when nothing runs: the record keeps an older high-water mark (S8).
-    void leave_without_last_write() {
-        const State& state = engine_.state();
-        const bool idle = outbox_.etcd_pid() == 0 && state.process.phase == ProcessPhase::stopped &&
-                          state.replica.phase == ReplicaPhase::examining;
-        const Instant now = clock::since_boot();
-        if (feed_.stop_asked_at() == Instant{} || !idle) idle_since_ = now;
-        if (now < feed_.stop_asked_at() + config_.desired_wait ||
-            now < idle_since_ + last_write_wait)
-            return;
-        leave("stopping; could not save the final log position in the cluster record");
     }
 
     void leave(std::string reason) {
@@ -532,7 +512,7 @@ class Agent {
     StoreFeed feed_;
     Timer wake_timer_;
     Timer tick_timer_;
-    Signals stop_signals_;
+    StopRequest stop_;
     std::optional<Signals> passed_on_;  // to the control plane
     metrics::Metrics metrics_{config_.self};
     std::optional<Certificates> certificates_;
@@ -548,7 +528,6 @@ class Agent {
     std::string last_step_;  // step_in()
     // Since boot: when another agent last reported, or when no report was expected.
     Instant peer_reported_at_ = clock::since_boot();
-    Instant idle_since_;  // since boot
     bool leaves_ = false;
     int exit_code_ = exit_ok;
 };

@@ -13,6 +13,7 @@
 #include "adapters/agent/backup.hpp"
 #include "adapters/agent/certificates.hpp"
 #include "adapters/agent/side_program.hpp"
+#include "adapters/agent/stop_request.hpp"
 #include "adapters/base/conditions.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/notices.hpp"
@@ -28,6 +29,7 @@ namespace quorate::agent {
 struct SharedStore {
     std::shared_ptr<RecordStore> store;
     std::function<std::unique_ptr<StoreWatch>(Loop&)> watch;
+    StopSource stop;
     // null: people read only the log
     std::shared_ptr<Notices> notices = {};
     std::shared_ptr<Conditions> conditions = {};

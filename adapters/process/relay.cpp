@@ -250,12 +250,13 @@ class Serving {
         });
     }
 
-    // Signals come from the kubelet, when the pod ends.
+    // The kubelet signals all containers when the pod ends. But the pod may serve on for long, so
+    // the agent decides when the program stops.
     void on_signal(int number) {
         const bool stop = number == SIGTERM || number == SIGINT;
         leaving_ = leaving_ || stop;
-        if (child_) return pass_on(stop ? SIGTERM : number);
-        if (stop) loop_.stop();
+        if (!stop) pass_on(number);
+        if (stop && !child_) loop_.stop();
     }
 
     // At a second SIGTERM, many programs exit at once, without an orderly shutdown.

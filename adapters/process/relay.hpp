@@ -4,8 +4,8 @@
 // a unix socket in a directory that both containers mount. Only `request` writes to that directory.
 //
 // - The request lives as long as the program, and ends as the program ended.
-// - Signals to the request reach the program. SIGTERM reaches it once, also when the kubelet stops
-//   both containers at the same time.
+// - Signals to the request reach the program. SIGTERM reaches it once, and only from the
+//   request, also when the kubelet stops both containers at the same time.
 // - When the request is killed, or its agent ends, the program gets SIGKILL.
 #pragma once
 
@@ -38,7 +38,7 @@ struct ServeSpec {
     std::vector<std::string> environment;  // NAME=value
 };
 
-// Returns after SIGTERM or SIGINT, once the program has ended.
+// Returns after SIGTERM or SIGINT, once the request has ended the program.
 void serve(const ServeSpec& spec);
 
 }  // namespace quorate::process

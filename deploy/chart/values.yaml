@@ -197,6 +197,9 @@ quorate:
     signedBy: ""
     giveUp: ""  # separated by commas
 
+  # How long a pod that is asked to end may serve on because the quorum needs it. Then it is killed.
+  terminationGracePeriodSeconds: 3600
+
   podDisruptionBudget:
     enabled: true
 

@@ -231,16 +231,12 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
     for (const auto& [word, policy] : {std::pair<std::string, std::string>{"parallel", "Parallel"},
                                        {"ordered", "OrderedReady"}}) {
         const Json before = statefulset();
-        EXPECT_EQ(
-            quorate({"policy", word, "q", "--apply", "0123456789ab", "--save", directory.path()})
-                .status,
-            refused);
+        EXPECT_EQ(quorate({"policy", word, "q", "--apply", "0123456789ab"}).status, refused);
         const std::string plan = must_quorate({"policy", word, "q"});
         EXPECT_EQ(statefulset()["metadata"]["uid"], before["metadata"]["uid"])
             << "a plan changes nothing";
         const std::string done =
-            must_quorate({"policy", word, "q", "--apply", word_after(plan, "--apply"), "--save",
-                          directory.path()});
+            must_quorate({"policy", word, "q", "--apply", word_after(plan, "--apply")});
         EXPECT_TRUE(has(done, "all 3 pods kept running without a restart")) << done;
         const Json after = statefulset();
         EXPECT_NE(after["metadata"]["uid"], before["metadata"]["uid"]);
@@ -249,9 +245,6 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
         EXPECT_EQ(after["spec"], spec);
         EXPECT_EQ(after["metadata"]["labels"], before["metadata"]["labels"]);
         EXPECT_EQ(after["metadata"]["annotations"], before["metadata"]["annotations"]);
-        EXPECT_FALSE(
-            fs::exists(directory / ("q-statefulset-" +
-                                    before["metadata"]["uid"].get<std::string>() + ".json")));
         cluster().await_steady(3);
         for (int i = 0; i < 3; ++i) {
             const auto& [uid, restarts] = pods.at(static_cast<std::size_t>(i));
@@ -279,8 +272,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedAndClaimsThatWouldBeDeletedStay) {
     };
     ASSERT_EQ(owner(), statefulset()["metadata"]["uid"]);
     const std::string plan = must_quorate({"policy", "parallel", "q"});
-    must_quorate({"policy", "parallel", "q", "--apply", word_after(plan, "--apply"), "--save",
-                  directory.path()});
+    must_quorate({"policy", "parallel", "q", "--apply", word_after(plan, "--apply")});
     cluster().await("the claim's new owner",
                     [&] { return owner() == statefulset()["metadata"]["uid"]; });
     EXPECT_EQ(cluster().claim(0)["metadata"]["uid"], claim["metadata"]["uid"]);
@@ -292,7 +284,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedAndClaimsThatWouldBeDeletedStay) {
 TEST_F(Kubectl, VolumesAndTheQuotaGrowWhileAClientWrites) {
     form();
     const Words ids = cluster().member_ids(3);
-    must_quorate({"resize", "--storage", "10Gi", "--save", directory.path()});
+    must_quorate({"resize", "--storage", "10Gi"});
     cluster().await_steady(3);
     for (int i = 0; i < 3; ++i) {
         EXPECT_EQ(cluster().claim(i)["status"]["capacity"]["storage"], "10Gi");
@@ -343,7 +335,6 @@ TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {
     cluster().upgrade({"controlPlane.statefulSet.resources.limits.cpu=1"});
     await_output({"status"}, "cannot be pulled", said);
     cluster().upgrade({"quorate.image.repository=quorate"});
-    cluster().kubectl({"delete", "pod", "q-0"});
     await_status_steady();
 }
 

@@ -17,6 +17,9 @@ kube_e2e = executable('kube_e2e',
   'rollouts_test.cpp',
   'scaling_test.cpp',
   'security_test.cpp',
+  'statefulset_test.cpp',
+  'waiting_pods_test.cpp',
+  'killed_changes_test.cpp',
   'support/cluster.cpp',
   'support/lab.cpp',
   'support/lifecycle.cpp',
@@ -24,16 +27,16 @@ kube_e2e = executable('kube_e2e',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SOURCE_ROOT="' + source_root + '"',
   link_with: [adapters_etcd, adapters_pod, adapters_pki, test_kine, test_process],
-  dependencies: [gtest_main, json, curl, threads])
+  dependencies: [gtest_main, gmock, json, curl, threads])
 
 # Each case creates a cluster with the chart and removes it. These are the cases of a short run: clusters form under
-# both policies, are repaired and shrink, and kubectl and a pod report them. The other cases take minutes, or disturb
+# both policies, are repaired, shrink and roll, and kubectl and a pod report them. The other cases take minutes, or disturb
 # what all clusters share.
 cases_in_short_runs = [
   'Backup.*',
   'Damage.ADeletedClaim*',
   'Kubectl.StatusExplainAndMembersDescribeALiveCluster',
-  'Kubectl.ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn',
+  'WaitingPods.AnUpgradeWaitsForAPodThatIsDown',
 ]
 kube_cases = ':'.join(cases_in_short_runs)
 kube_runs = {

@@ -79,9 +79,9 @@ TEST_F(Restarts, AKilledAgentIsTheSameMember) {
     expect_epoch_one();
 }
 
-// The role is deleted first, and with it the right to read the desired replicas. So agents ask for
-// a while, then end as for a restart, long before they would be killed.
-TEST_F(Restarts, AgentsOfAReleaseThatIsUninstalledEndInOrder) {
+// The role is deleted first, and with it the right to read the desired replicas. So agents end at
+// once, as for a restart, long before they would be killed.
+TEST_F(Restarts, AgentsOfAReleaseThatIsUninstalledEndByThemselves) {
     form();
     writer().stop();
     std::vector<std::unique_ptr<FollowedLog>> logs;
@@ -90,7 +90,6 @@ TEST_F(Restarts, AgentsOfAReleaseThatIsUninstalledEndInOrder) {
     cluster().uninstall();
     for (const auto& log : logs) {
         const std::string text = log->until_end();
-        EXPECT_NE(text.find("etcd has stopped"), std::string::npos) << text;
         EXPECT_NE(text.find("exit: asked to stop"), std::string::npos) << text;
     }
     cluster().install();

@@ -61,8 +61,6 @@ TEST_F(Rollouts, AMinorOfEtcdThatSkipsOneIsRefusedInWordsAndTakenBack) {
     expect_writes_go_on();
     EXPECT_TRUE(runs(1, before)) << "a pod that is not ready holds the rollout";
     cluster().upgrade({tagged(before)});
-    // The StatefulSet would first wait until this pod is ready, so it is deleted by hand.
-    cluster().delete_pod(2);
     await_all(before);
     EXPECT_EQ(cluster().member_ids(3), ids);
     EXPECT_TRUE(cluster().set_aside(2).empty());

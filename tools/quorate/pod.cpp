@@ -25,6 +25,7 @@
 #include "adapters/places/pod/pki.hpp"
 #include "adapters/places/pod/quantity.hpp"
 #include "adapters/places/pod/store.hpp"
+#include "adapters/places/pod/termination.hpp"
 #include "adapters/places/pod/watch.hpp"
 #include "adapters/process/init.hpp"
 #include "core/base/limits.hpp"
@@ -295,6 +296,8 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     const auto watch = [client, store, names = pod->names](Loop& loop) {
         return std::make_unique<kube::ObjectWatch>(loop, client, names, store);
     };
+    kube::Termination termination(client, pod->names, pod->self, config.desired_wait);
+    const agent::StopSource stop{[&termination] { return termination.terms(); }, true};
     const char* given_uid = std::getenv("POD_UID");
     const std::string uid = given_uid == nullptr ? "" : given_uid;
     auto events = std::make_shared<kube::Events>(client, pod->names, name, uid);
@@ -343,7 +346,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         return static_cast<int>(Exit::ok);
     };
     return static_cast<Exit>(agent::run_agent(
-        std::move(config), {store, watch, events, std::move(conditions)}, prepare));
+        std::move(config), {store, watch, stop, events, std::move(conditions)}, prepare));
 }
 
 }  // namespace

@@ -19,7 +19,7 @@
     "controlPlane.statefulSet.resources." "limits requests"
     "policies." "centralAdmission limitRange networkPolicy podSecurityStandard resourceQuota"
     "quorate." `admissionPolicy backup beginFrom clients controlPlane deployedEtcd etcd image initContainers monitoring
-        podDisruptionBudget settings` -}}
+        podDisruptionBudget settings terminationGracePeriodSeconds` -}}
 {{- /* Names from other charts, and keys that end up at the wrong level. */ -}}
 {{- $meant := dict
     "affinity" (printf "%s.scheduling.affinity" $set)

@@ -59,8 +59,8 @@ spec:
       # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: {{ $set.enableServiceLinks }}
-      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
-      terminationGracePeriodSeconds: 60
+      # A pod that is asked to end serves until the quorum can spare it. Usually that takes seconds.
+      terminationGracePeriodSeconds: {{ .Values.quorate.terminationGracePeriodSeconds | default 3600 | int64 }}
       {{- with .Values.quorate.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
@@ -137,10 +137,12 @@ spec:
           {{- if $set.probes.startupProbe.enabled }}
           startupProbe:
             {{- include "quorate.probe" (dict "path" "/startupz" "probe" $set.probes.startupProbe) | nindent 12 }}
+            terminationGracePeriodSeconds: 60
           {{- end }}
           {{- if $set.probes.livenessProbe.enabled }}
           livenessProbe:
             {{- include "quorate.probe" (dict "path" "/livez" "probe" $set.probes.livenessProbe) | nindent 12 }}
+            terminationGracePeriodSeconds: 60
           {{- end }}
           {{- if $set.probes.readinessProbe.enabled }}
           readinessProbe:

@@ -95,7 +95,7 @@ struct AgentTest : testing::Test {
         const auto watch = [&](Loop& loop) {
             return std::make_unique<FileWatch>(loop, store, layout.cluster());
         };
-        ::_exit(run_agent(with, {store, watch}));
+        ::_exit(run_agent(with, {store, watch, prompt_stop(store)}));
     }
 
     fs::path out() const { return layout.root() / "out"; }

@@ -71,6 +71,12 @@ class KubectlQuorate : public testing::Test {
         const Resource resource{"apps/v1", "statefulsets", space, name};
         const auto made = shared_server().client()->create(resource, object, patience);
         ASSERT_TRUE(made && made->ok());
+        const Json service = {{"apiVersion", "v1"},
+                              {"kind", "Service"},
+                              {"metadata", object["metadata"]},
+                              {"spec", {{"clusterIP", "None"}}}};
+        ASSERT_TRUE(
+            shared_server().client()->create({"v1", "services", space, name}, service, patience));
     }
     Json statefulset(const std::string& name) {
         return Json::parse(must_kubectl({"get", "statefulset", name, "--output", "json"}));
@@ -298,36 +304,38 @@ TEST_F(KubectlQuorate, APolicyIsNotMovedBeforeTheControllerSawTheSet) {
 TEST_F(KubectlQuorate, WithTheRightToDeleteButNotToCreateNothingIsDeleted) {
     make_statefulset("one");
     say_it_is_settled("one");
-    must_kubectl(
-        {"create", "role", "half", "--verb=get,list,delete", "--resource=statefulsets.apps,pods"});
+    must_kubectl({"create", "role", "half", "--verb=get,list,delete",
+                  "--resource=statefulsets.apps,pods,services"});
     must_kubectl({"create", "rolebinding", "half", "--role=half", "--user=unprivileged"});
     const std::string plan = quorate({"policy", "parallel", "one"}, "unprivileged").out;
     const std::size_t at = plan.find("--apply ");
     ASSERT_NE(at, std::string::npos) << plan;
-    const Ran ran = quorate(
-        {"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--save", dir.path()},
-        "unprivileged");
+    const Ran ran =
+        quorate({"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12)}, "unprivileged");
     EXPECT_EQ(ran.status, refused) << ran.out;
     EXPECT_THAT(ran.err, AllOf(HasSubstr("nothing was changed"), HasSubstr("cannot create")));
     EXPECT_FALSE(statefulset("one")["metadata"].contains("deletionTimestamp"));
 }
 
-// No controller removes the pods here, so the deletion never ends. The saved set must be at hand.
-TEST_F(KubectlQuorate, APolicyThatIsCutShortHasSavedTheSetAndSaysHowToPutItBack) {
+// No controller removes the pods here, so the deletion never ends. The test ends it by hand.
+TEST_F(KubectlQuorate, APolicyThatIsCutShortIsShownAndContinuedWithoutTheStatefulSet) {
     make_statefulset("one");
     say_it_is_settled("one");
-    const std::string uid = statefulset("one")["metadata"]["uid"];
     const std::string plan = quorate({"policy", "parallel", "one"}).out;
     const std::size_t at = plan.find("--apply ");
     ASSERT_NE(at, std::string::npos) << plan;
-    const Ran ran = quorate({"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12),
-                             "--save", dir.path(), "--wait", "1s"});
-    const fs::path file = dir / ("one-statefulset-" + uid + ".json");
+    const Ran ran =
+        quorate({"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--wait", "1s"});
     EXPECT_EQ(ran.status, timed_out) << ran.out << ran.err;
-    EXPECT_THAT(ran.err, HasSubstr("kubectl create --filename " + file.string()));
+    EXPECT_THAT(ran.err, HasSubstr("kubectl quorate policy parallel one"));
     must_kubectl({"patch", "statefulset", "one", "--type", "merge", "--patch",
                   R"({"metadata":{"finalizers":null}})"});
-    must_kubectl({"create", "--filename", file.string()});
+    EXPECT_THAT(quorate({"status"}).out, AllOf(HasSubstr("it has deleted the StatefulSet"),
+                                               HasSubstr("kubectl quorate policy parallel one")));
+    EXPECT_EQ(quorate({"resize", "--storage", "9Gi"}).status, refused);
+    const Ran continued = quorate({"policy", "parallel", "one"});
+    EXPECT_EQ(continued.status, 0) << continued.err;
+    EXPECT_THAT(quorate({"status"}).out, testing::Not(HasSubstr("not finished")));
     EXPECT_EQ(statefulset("one")["spec"]["podManagementPolicy"], "Parallel");
 }
 

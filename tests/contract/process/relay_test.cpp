@@ -96,6 +96,20 @@ TEST_F(Relay, ASecondSigtermDoesNotReachTheProgram) {
     EXPECT_EQ(words().size(), 2U) << test::text_of(out());
 }
 
+TEST_F(Relay, OnlyTheRequestStopsTheProgram) {
+    Process serving = serve(
+        "trap 'echo term >> $OUT; exit 4' TERM; trap 'echo usr1 >> $OUT' USR1; echo $$ >> $OUT; "
+        "while :; do sleep 0.02; done");
+    Process requesting = request();
+    ASSERT_TRUE(await_words(1));
+    serving.signal(SIGTERM);
+    requesting.signal(SIGUSR1);
+    ASSERT_TRUE(await_words(2));
+    EXPECT_EQ(words().back(), "usr1");
+    EXPECT_EQ(requesting.stop(SIGTERM), 4);
+    EXPECT_EQ(serving.await_exit(), 0);
+}
+
 TEST_F(Relay, AProgramDoesNotOutliveItsRequest) {
     const Process serving = serve(stays);
     Process requesting = request();

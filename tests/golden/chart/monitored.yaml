@@ -744,8 +744,8 @@ spec:
       # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
-      terminationGracePeriodSeconds: 60
+      # A pod that is asked to end serves until the quorum can spare it. Usually that takes seconds.
+      terminationGracePeriodSeconds: 3600
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -827,6 +827,7 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 3
             failureThreshold: 600
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             httpGet:
               path: /livez
@@ -834,6 +835,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet:
               path: /readyz

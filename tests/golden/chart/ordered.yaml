@@ -104,6 +104,19 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
 ---
+# Source: quorate/templates/stuck-pods.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: q-rollout
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
 kind: ConfigMap
@@ -207,6 +220,37 @@ rules:
     resources: [secrets]
     verbs: [create]
 ---
+# Source: quorate/templates/stuck-pods.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: q-rollout
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: [q]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      - q-0
+      - q-1
+      - q-2
+      - q-3
+      - q-4
+      - q-5
+      - q-6
+      - q-7
+      - q-8
+    verbs: [get, delete]
+---
 # Source: quorate/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -226,6 +270,27 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: q
+    namespace: ns
+---
+# Source: quorate/templates/stuck-pods.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: q-rollout
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: q-rollout
+subjects:
+  - kind: ServiceAccount
+    name: q-rollout
     namespace: ns
 ---
 # Source: quorate/templates/services.yaml
@@ -345,8 +410,8 @@ spec:
       # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
-      terminationGracePeriodSeconds: 60
+      # A pod that is asked to end serves until the quorum can spare it. Usually that takes seconds.
+      terminationGracePeriodSeconds: 3600
       imagePullSecrets:
         - name: pull
       priorityClassName: high
@@ -420,6 +485,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet:
               path: /readyz
@@ -483,3 +549,61 @@ spec:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
         - emptyDir: {}
           name: extra
+---
+# Source: quorate/templates/stuck-pods.yaml
+# With OrderedReady, Kubernetes never replaces a pod that is not ready, even after a rollback. This
+# Job deletes such pods. Its name follows the StatefulSet, so it runs once for each change. It is
+# not a hook: with --wait or --atomic, Helm runs hooks only after the pods are ready.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: q-r89e291f7d
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    app.kubernetes.io/component: rollout
+spec:
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: quorate
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/component: rollout
+    spec:
+      serviceAccountName: q-rollout
+      restartPolicy: OnFailure
+      enableServiceLinks: false
+      imagePullSecrets:
+        - name: pull
+      nodeSelector:
+        disk: fast
+      tolerations:
+        - key: store
+          operator: Exists
+      securityContext:
+        fsGroup: 2000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: quorate
+          image: "registry.example/db/quorate:next"
+          imagePullPolicy: IfNotPresent
+          command: [quorate, delete-stuck-pods, "ns", "q"]
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {cpu: 500m, memory: 128Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+            runAsUser: 2000

@@ -328,8 +328,8 @@ spec:
       # Only the agent's container mounts the ServiceAccount token (see below).
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Enough time to stop the control plane, hand over leadership and, when scaling down, remove the member.
-      terminationGracePeriodSeconds: 60
+      # A pod that is asked to end serves until the quorum can spare it. Usually that takes seconds.
+      terminationGracePeriodSeconds: 3600
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -408,6 +408,7 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 3
             failureThreshold: 600
+            terminationGracePeriodSeconds: 60
           livenessProbe:
             httpGet:
               path: /livez
@@ -415,6 +416,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet:
               path: /readyz

@@ -73,6 +73,7 @@ Words in_space(const std::string& space, Words words) {
 
 Cluster::Cluster(const std::string& name, Options options)
     : options_(std::move(options)), space_(name + "-" + suffix()) {
+    fs::create_symlink(quorate_binary(), programs_ / "kubectl-quorate");
     kube_e2e::must_kubectl({"create", "namespace", space_});
     for (const std::string& label : options_.labels)
         kube_e2e::must_kubectl({"label", "namespace", space_, label});
@@ -104,8 +105,8 @@ Cluster::~Cluster() {
                        "--grace-period=0", "--wait=false"});
 }
 
-// Scales to zero first. Agents that are uninstalled lose the right to ask whether this is a
-// restart, and would wait for an answer for a while.
+// Scales to zero first. Agents that are uninstalled lose the right to write the record, and
+// end in a hurry.
 void Cluster::end() const {
     scale(0);
     await_no_pods();
@@ -308,7 +309,8 @@ void Cluster::await_replaced(int ordinal, const std::string& old_id) const {
 
 void Cluster::await_no_pods() const {
     await("the end of all pods", [&] {
-        const Ran ran = kubectl({"get", "pods", "--output", "name"});
+        const Ran ran = kubectl({"get", "pods", "--output", "name", "--selector",
+                                 "app.kubernetes.io/component!=rollout"});
         return ran.status == 0 && ran.out.empty();
     });
 }
@@ -320,6 +322,12 @@ std::string Cluster::must_kubectl(Words words) const {
 }
 Ran Cluster::kubectl(Words words) const {
     return kube_e2e::kubectl(in_space(space_, std::move(words)));
+}
+
+Words Cluster::plugin(Words words) const {
+    words.insert(words.begin(), programs_ / "kubectl-quorate");
+    words.insert(words.end(), {"--namespace", space_});
+    return words;
 }
 
 void Cluster::scale(int replicas) const {

@@ -67,6 +67,7 @@ class Cluster {
     // --- Changes ------------------------------------------------------------------------------
     std::string must_kubectl(Words words) const;  // in its namespace
     Ran kubectl(Words words) const;
+    Words plugin(Words words) const;  // the command line of `kubectl quorate WORDS` for it
     void scale(int replicas) const;
     void delete_pod(int ordinal, Words how = {}) const;  // does not wait
     void delete_pod_and_claim(int ordinal) const;
@@ -93,6 +94,7 @@ class Cluster {
     const Options options_;
     const std::string space_;
     const TempDir pki_;  // a client's certificate of the cluster's authority
+    const TempDir programs_;
 };
 
 // Follows the log of a pod that is about to end, because its last lines are deleted with the pod.

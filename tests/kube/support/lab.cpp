@@ -33,6 +33,8 @@ std::size_t keep(char* data, std::size_t size, std::size_t count, void* to) {
     return size * count;
 }
 
+}  // namespace
+
 const kube::Client& api() {
     static const std::unique_ptr<kube::Client> client = [] {
         const std::filesystem::path pki = variable("QUORATE_KUBE_HOME") + "/pki";
@@ -48,8 +50,6 @@ const kube::Client& api() {
     }();
     return *client;
 }
-
-}  // namespace
 
 bool is_here() { return !variable("QUORATE_KUBE_HOME").empty() && !variable("KUBECONFIG").empty(); }
 

@@ -21,6 +21,8 @@ using namespace test;
 // True if this program runs where a cluster is.
 bool is_here();
 
+const kube::Client& api();  // as the administrator
+
 Ran kubectl(Words words);
 // Returns the output. Throws with the error message if the command fails.
 std::string must_kubectl(Words words);

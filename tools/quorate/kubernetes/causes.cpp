@@ -209,9 +209,9 @@ class Inquiry {
         if (mentions(reason, "Image"))
             return Cause{
                 "the image " + text_field(state, "/image") + " cannot be pulled: " + message, since,
-                "push the image, or correct quorate.image (registry, tag, pullSecrets); then "
-                "delete the pod",
-                by_kubectl({"delete", "pod", pod.name})};
+                "push the image, or correct quorate.image (registry, tag, pullSecrets), or go "
+                "back with helm rollback",
+                by_kubectl({"describe", "pod", pod.name})};
         if (!reason.ends_with("Error")) return std::nullopt;
         return Cause{"the container " + text_field(state, "/name") + " cannot start: " + message,
                      since, "create what is missing, or correct the values and delete the pod",
@@ -239,9 +239,8 @@ class Inquiry {
         const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
         const std::vector<ResourceValue> raised{{name, "limits.memory", twice}};
         Words command = to_set(raised);
-        // Only an OrderedReady rollout waits for a pod that is not ready.
-        if (text_field(cluster_.statefulset(), "/spec/podManagementPolicy") != "Parallel" &&
-            text_field(condition_named(pod.object, "Ready"), "/status") != "True")
+        // The rollout would wait for this pod before it reaches it.
+        if (text_field(condition_named(pod.object, "Ready"), "/status") != "True")
             and_then(command, by_kubectl({"delete", "pod", pod.name}));
         return Cause{what + "; its limit is " + limit, at,
                      "raise the limit" + kept_in_values(raised), command};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/json_field.hpp"
+#include "adapters/places/pod/stuck_pods.hpp"
 #include "core/base/mix.hpp"
 
 namespace quorate::cli::kubectl {
@@ -69,6 +71,15 @@ std::string policy_refusal(const Json& statefulset) {
     if (statefulset["metadata"].value("generation", std::int64_t{0}) !=
         status.value("observedGeneration", std::int64_t{0}))
         return "the StatefulSet controller has not observed the latest change yet; try again";
+    return "";
+}
+
+std::string pods_refusal(const std::vector<Json>& pods) {
+    // Only a pod that is ready has an etcd that the quorum can miss.
+    for (const Json& pod : pods)
+        if (!field(pod, "/metadata/deletionTimestamp").is_null() && kube::is_ready(pod))
+            return text_field(pod, "/metadata/name") +
+                   " is terminating; try again when it has been replaced";
     return "";
 }
 

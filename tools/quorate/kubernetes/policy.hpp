@@ -19,6 +19,9 @@ std::string policy_token(const nlohmann::json& statefulset, const std::string& p
 
 // Why it cannot be done now; empty: it can.
 std::string policy_refusal(const nlohmann::json& statefulset);
+// The same for its pods. A terminating pod stops waiting for the quorum when the StatefulSet is
+// gone.
+std::string pods_refusal(const std::vector<nlohmann::json>& pods);
 
 // A pod as it must still be afterwards.
 struct Kept {

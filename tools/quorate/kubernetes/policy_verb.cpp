@@ -13,7 +13,6 @@ namespace {
 struct PolicyArguments : CommonArguments {
     std::string policy;  // "parallel" or "ordered"
     std::string token;   // empty: only the plan
-    std::string save = ".";
     std::string wait = "2m";
 };
 
@@ -27,7 +26,7 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
     std::cout << cluster.name() << " will change from "
               << cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") << " to "
               << policy << ":\n"
-              << "  1. the StatefulSet is saved to a file in " << arguments.save << "\n"
+              << "  1. the StatefulSet is saved in an annotation of its headless Service\n"
               << "  2. it is deleted, but its pods are not\n"
               << "  3. it is created again with " << policy << ", and adopts the pods\n"
               << "  4. these pods are checked to confirm that none was replaced or restarted:";
@@ -40,30 +39,42 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
               << " --apply " << policy_token(cluster.statefulset(), policy) << std::endl;
 }
 
-Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments) {
-    const auto wait = duration_of("--wait", arguments.wait);
-    if (!wait) return Exit::usage;
+Exit finish_policy(const Cluster& cluster) {
+    const auto change = unfinished_change(cluster);
+    if (!change) return print_failure(change.error(), cluster.spoken());
+    const auto cleared = *change ? clear_change(cluster) : Result<void>();
+    return cleared ? Exit::ok : print_failure(cleared.error(), cluster.spoken());
+}
+
+Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span wait) {
     const std::string policy = in_kubernetes(arguments.policy);
     if (arguments.token != policy_token(cluster.statefulset(), policy))
         return fail(Exit::refused, "the token does not match the current plan; run " +
                                        cluster.command("policy " + arguments.policy) + " again");
-    const auto replacement =
-        prepare_replacement(cluster, recreated(cluster.statefulset(), policy), arguments.save);
-    return replacement ? replace_statefulset(cluster, *replacement, *wait) : replacement.error();
+    const UnfinishedChange change{{"policy", arguments.policy},
+                                  recreated(cluster.statefulset(), policy)};
+    if (const Exit done = check_replacement(cluster, change.statefulset); done != Exit::ok)
+        return done;
+    const Exit done = replace_statefulset(cluster, change, wait);
+    return done == Exit::ok ? finish_policy(cluster) : done;
 }
 
 Exit policy(const PolicyArguments& arguments) {
-    const auto cluster = Cluster::find(arguments);
+    const auto wait = duration_of("--wait", arguments.wait);
+    if (!wait) return Exit::usage;
+    const auto cluster = find_for_change(arguments, "policy", *wait);
     if (!cluster) return cluster.error();
     const std::string policy = in_kubernetes(arguments.policy);
     if (cluster->statefulset().value("/spec/podManagementPolicy"_json_pointer, "") == policy) {
         std::cout << cluster->name() << " has " << policy << " already" << std::endl;
-        return Exit::ok;
+        return finish_policy(*cluster);
     }
     if (const std::string refusal = policy_refusal(cluster->statefulset()); !refusal.empty())
         return fail(Exit::refused, cluster->name() + ": " + refusal);
+    if (const std::string why = pods_refusal(objects_of(cluster->pods())); !why.empty())
+        return fail(Exit::refused, cluster->name() + ": " + why);
     const std::vector<Kept> kept = kept_in(objects_of(cluster->pods()));
-    if (!arguments.token.empty()) return apply_policy(*cluster, arguments);
+    if (!arguments.token.empty()) return apply_policy(*cluster, arguments, *wait);
     print_plan(*cluster, arguments, kept);
     return Exit::ok;
 }
@@ -78,8 +89,6 @@ void add_policy(const Verb& program) {
         const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
         add_target(to, *arguments);
         to.add_option("--apply", arguments->token, "token of the plan to carry out");
-        to.add_option("--save", arguments->save, "directory for a copy of the StatefulSet")
-            .show_default();
         to.add_option("--wait", arguments->wait, "how long to wait for the Kubernetes controllers")
             .show_default();
         to.runs([arguments, name] {

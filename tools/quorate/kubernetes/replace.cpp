@@ -1,14 +1,11 @@
 #include "tools/quorate/kubernetes/replace.hpp"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <iostream>
-#include <system_error>
 #include <thread>
 
+#include "adapters/base/json_field.hpp"
 #include "adapters/base/units.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
@@ -30,38 +27,15 @@ std::string delete_path(const Cluster& cluster) {
     return "/apis/apps/v1/namespaces/" + cluster.space() + "/statefulsets/" + cluster.name();
 }
 
-// Writes the whole file to disk before anything is deleted.
-Result<void> write_down(const std::filesystem::path& file, const std::string& text) {
-    const auto cannot = [&file](const char* what) {
-        return refused(std::string("cannot ") + what + ": " +
-                           std::generic_category().message(errno) +
-                           "; nothing was changed; specify another directory with --save",
-                       file);
-    };
-    const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) return cannot("create");
-    std::string_view rest = text;
-    while (!rest.empty()) {
-        const ssize_t written = ::write(fd, rest.data(), rest.size());
-        if (written < 0 && errno == EINTR) continue;
-        if (written < 0) break;
-        rest.remove_prefix(static_cast<std::size_t>(written));
-    }
-    const bool good = rest.empty() && ::fsync(fd) == 0;
-    Result<void> result;
-    if (!good) result = cannot("write");
-    ::close(fd);
-    return result;
+std::chrono::steady_clock::time_point deadline_after(Span wait) {
+    return std::chrono::steady_clock::now() + std::chrono::microseconds(wait.us);
 }
 
-// Checks that the API server accepts the object and that this user may create it, with a dry run
-// under a free name: the deletion can only be undone by creating the object.
-Result<void> can_be_created(const Cluster& cluster, Json object) {
-    object["metadata"]["name"] = cluster.name() + "-dry-run";
-    auto tried =
-        cluster.kubectl({"create", "--dry-run=server", "--filename", "-"}, json_line(object));
-    if (!tried) return tl::unexpected(tried.error());
-    return {};
+std::string line_to_continue(const Cluster& cluster, const UnfinishedChange& change) {
+    std::string line;
+    for (const std::string& word : command_to_continue(cluster, change))
+        line += (line.empty() ? "" : " ") + as_word(word);
+    return line;
 }
 
 Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
@@ -88,6 +62,44 @@ Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
     return Exit::ok;
 }
 
+// The deletion of the old StatefulSet may be under way or over.
+Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
+    const auto until = deadline_after(wait);
+    const std::string uid = text_field(cluster.statefulset(), "/metadata/uid");
+    const std::string to_continue =
+        "; the pods keep running; to continue, run: " + line_to_continue(cluster, change);
+    const bool gone = eventually(until, [&] {
+        const auto now = cluster.statefulset_now();
+        return now && (now->is_null() || text_field(*now, "/metadata/uid") != uid);
+    });
+    if (!gone)
+        return fail(Exit::timed_out,
+                    "the deletion did not finish in " + quorate::to_text(wait) + to_continue);
+    std::cout << "deleted the StatefulSet, but not its pods" << std::endl;
+    const Json wanted = recreated(change.statefulset);
+    std::string refusal;
+    Json created;
+    const bool exists = eventually(until, [&] {
+        const auto made = cluster.kubectl({"create", "--filename", "-"}, json_line(wanted));
+        if (!made) refusal = made.error().what;
+        created = cluster.statefulset_now().value_or(Json());
+        return created.is_object();
+    });
+    if (!exists)
+        return fail(Exit::failed, cluster.name() + " was deleted but could not be recreated: " +
+                                      refusal + to_continue);
+    if (auto noted = note_change(cluster, {change.command, nullptr}); !noted)
+        return print_failure(noted.error(), cluster.spoken());
+    for (const char* fixed : {"/spec/podManagementPolicy", "/spec/volumeClaimTemplates"})
+        if (field(created, fixed) != field(wanted, fixed))
+            return fail(Exit::refused,
+                        "another program created the StatefulSet first, with other settings; "
+                        "suspend that program" +
+                            to_continue);
+    std::cout << "created the new StatefulSet" << std::endl;
+    return verify(cluster, kept_in(objects_of(cluster.pods())), until);
+}
+
 }  // namespace
 
 std::vector<Json> objects_of(const std::vector<Pod>& pods) {
@@ -105,56 +117,47 @@ bool eventually(std::chrono::steady_clock::time_point until, const std::function
     return true;
 }
 
-tl::expected<Replacement, Exit> prepare_replacement(const Cluster& cluster, const Json& object,
-                                                    const std::filesystem::path& dir) {
-    if (auto can = can_be_created(cluster, object); !can)
-        return tl::unexpected(fail(
-            Exit::refused,
-            "nothing was changed: recreating the StatefulSet would fail: " + text_of(can.error())));
-    const std::string uid = cluster.statefulset()["metadata"]["uid"];
-    const std::filesystem::path file = dir / (cluster.name() + "-statefulset-" + uid + ".json");
-    if (auto saved = write_down(file, json_lines(object) + "\n"); !saved)
-        return tl::unexpected(fail(Exit::usage, saved.error()));
-    return Replacement{object, file};
+tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,
+                                            const std::string& verb, Span wait) {
+    auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster;
+    const auto change = unfinished_change(*cluster);
+    if (!change) return tl::unexpected(print_failure(change.error(), cluster->spoken()));
+    if (!*change) return cluster;
+    if ((*change)->command.front() != verb)
+        return tl::unexpected(fail(Exit::refused, "another change of " + cluster->name() +
+                                                      " is unfinished; run first: " +
+                                                      line_to_continue(*cluster, **change)));
+    if ((*change)->statefulset.is_null() || !cluster->statefulset_is_deleted()) return cluster;
+    std::cout << "continuing the interrupted replacement of the StatefulSet" << std::endl;
+    if (const Exit done = create_replacement(*cluster, **change, wait); done != Exit::ok)
+        return tl::unexpected(done);
+    return Cluster::find(arguments);
 }
 
-Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement, Span wait) {
-    const std::string uid = cluster.statefulset()["metadata"]["uid"];
-    const std::string put_back =
-        "kubectl create --filename " + replacement.file.string() + cluster.spoken().flags;
-    std::cout << "replacing the StatefulSet; if this step is interrupted, run: " << put_back
-              << std::endl;
+// A dry run under a free name: the deletion can only be undone by creating the object.
+Exit check_replacement(const Cluster& cluster, const Json& statefulset) {
+    Json trial = recreated(statefulset);
+    trial["metadata"]["name"] = cluster.name() + "-dry-run";
+    const auto tried =
+        cluster.kubectl({"create", "--dry-run=server", "--filename", "-"}, json_line(trial));
+    if (tried) return Exit::ok;
+    return fail(Exit::refused, "nothing was changed: recreating the StatefulSet would fail: " +
+                                   text_of(tried.error()));
+}
 
-    const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(wait.us);
-    auto deleted = cluster.kubectl({"delete", "--raw", delete_path(cluster), "--filename", "-"},
-                                   json_line(delete_options(cluster.statefulset())));
+Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
+    if (auto noted = note_change(cluster, change); !noted)
+        return print_failure(noted.error(), cluster.spoken());
+    std::cout << "replacing the StatefulSet; if this step is interrupted, run: "
+              << line_to_continue(cluster, change) << std::endl;
+    const auto deleted =
+        cluster.kubectl({"delete", "--raw", delete_path(cluster), "--filename", "-"},
+                        json_line(delete_options(cluster.statefulset())));
     if (!deleted && deleted.error().kind == FailureKind::refused)
         return fail(Exit::refused, "the StatefulSet was not replaced: " + text_of(deleted.error()));
     // Also after a deletion without an answer: it may have been carried out.
-    const bool gone = eventually(until, [&] {
-        const auto now = cluster.statefulset_now();
-        return now && (now->is_null() || (*now)["metadata"]["uid"] != uid);
-    });
-    if (!gone)
-        return fail(Exit::timed_out, "the deletion did not finish in " + quorate::to_text(wait) +
-                                         "; once it finishes, run: " + put_back);
-    std::cout << "deleted the StatefulSet, but not its pods" << std::endl;
-    std::string refusal;
-    const bool created = eventually(until, [&] {
-        auto made = cluster.kubectl({"create", "--filename", "-"}, json_line(replacement.object));
-        if (made) return true;
-        refusal = made.error().what;
-        const auto now = cluster.statefulset_now();
-        return now && now->is_object();
-    });
-    if (!created)
-        return fail(Exit::failed, cluster.name() +
-                                      " was deleted but could not be recreated: " + refusal +
-                                      "; its pods keep running; to recreate it, run: " + put_back);
-    std::cout << "created the new StatefulSet" << std::endl;
-    std::error_code ignored;  // the file is harmless
-    std::filesystem::remove(replacement.file, ignored);
-    return verify(cluster, kept_in(objects_of(cluster.pods())), until);
+    return create_replacement(cluster, change, wait);
 }
 
 }  // namespace quorate::cli::kubectl

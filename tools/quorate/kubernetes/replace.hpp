@@ -1,27 +1,28 @@
 // Replaces a StatefulSet while its pods keep running, to change a field that the API fixes at
 // creation. Between delete and create there is no StatefulSet; agents ignore that and keep the last
-// number of replicas (adapters/places/pod/watch.cpp). The new object is saved to a file first, so
-// that a person can create it if this program is interrupted.
+// number of replicas (adapters/places/pod/watch.cpp). The new object is noted in the cluster first
+// (unfinished_change.hpp), so that anyone can continue if this program is interrupted.
 #pragma once
 
 #include <chrono>
 #include <functional>
 
+#include "tools/quorate/kubernetes/unfinished_change.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {
 
-struct Replacement {
-    Json object;
-    std::filesystem::path file;
-};
+// Finds the cluster for `verb`, "resize" or "policy". First completes a replacement that this verb
+// left without a StatefulSet. Refuses while the other verb is unfinished. On failure, prints the
+// error and returns the exit code.
+tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,
+                                            const std::string& verb, Span wait);
 
-// Checks that `object` can be created, and saves it in `dir`. Changes nothing in Kubernetes. On
-// failure, prints the error and returns the exit code.
-tl::expected<Replacement, Exit> prepare_replacement(const Cluster& cluster, const Json& object,
-                                                    const std::filesystem::path& dir);
-// Refused if the StatefulSet has changed since `cluster` read it. Prints each step.
-Exit replace_statefulset(const Cluster& cluster, const Replacement& replacement, Span wait);
+// Checks that the API server accepts `statefulset` from this user. Changes nothing; prints errors.
+Exit check_replacement(const Cluster& cluster, const Json& statefulset);
+// Notes `change` and creates its StatefulSet in place of the present one. Refused if that has
+// changed since `cluster` read it. Prints each step. The caller clears the note.
+Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait);
 
 std::vector<Json> objects_of(const std::vector<Pod>& pods);
 

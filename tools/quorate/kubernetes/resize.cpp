@@ -1,6 +1,6 @@
-// kubectl quorate resize: enlarges the claims, puts the new size into the StatefulSet, and restarts
-// the pods one at a time, because etcd reads its quota only when it starts. Steps that are already
-// done are skipped, so the command can be repeated after a timeout.
+// kubectl quorate resize: enlarges the claims and puts the new size into the StatefulSet. That
+// starts a rollout, because etcd reads its quota only when it starts. Steps that are already done
+// are skipped, so the command can be repeated after any interruption.
 #include <algorithm>
 #include <iostream>
 
@@ -22,7 +22,6 @@ constexpr const char* requested_storage = "/spec/resources/requests/storage";
 
 struct ResizeArguments : CommonArguments {
     std::string storage;
-    std::string save = ".";
     std::string wait = "10m";
 };
 
@@ -56,6 +55,8 @@ class Resize {
     Exit carry_out() const {
         const auto replacement = prepare();
         if (!replacement) return replacement.error();
+        if (const auto noted = note_change(cluster_, {command(), nullptr}); !noted)
+            return print_failure(noted.error(), cluster_.spoken());
         if (const Exit done = enlarge_claims(); done != Exit::ok) return done;
         if (const Exit done = await_volumes(); done != Exit::ok) return done;
         if (*replacement)
@@ -71,9 +72,11 @@ class Resize {
     }
 
   private:
+    Words command() const { return {"resize", "--storage", arguments_.storage}; }
+
     // Claims cannot shrink again, so everything is checked first. nullopt: the StatefulSet has the
     // size already.
-    tl::expected<std::optional<Replacement>, Exit> prepare() const {
+    tl::expected<std::optional<Json>, Exit> prepare() const {
         const auto refuse = [this](const std::string& why) {
             return tl::unexpected(
                 fail(Exit::refused, cluster_.name() + " was not resized: " + why));
@@ -91,13 +94,13 @@ class Resize {
                               ? why
                               : why + "; the StorageClass needs allowVolumeExpansion: true");
         }
-        if (size_ == before) return std::optional<Replacement>();
+        if (size_ == before) return std::optional<Json>();
         if (const std::string why = policy_refusal(cluster_.statefulset()); !why.empty())
             return refuse(why);
         (*claim)[Json::json_pointer(requested_storage)] = arguments_.storage;
-        const auto prepared = prepare_replacement(cluster_, object, arguments_.save);
-        if (!prepared) return tl::unexpected(prepared.error());
-        return std::optional(*prepared);
+        if (const Exit checked = check_replacement(cluster_, object); checked != Exit::ok)
+            return tl::unexpected(checked);
+        return std::optional<Json>(std::in_place, std::move(object));
     }
 
     Result<void> patch_claims(const std::string& dry_run) const {
@@ -149,13 +152,15 @@ class Resize {
     }
 
     // Pods may have restarted during the wait, so the objects are read again.
-    Exit replace(const Replacement& replacement) const {
+    Exit replace(const Json& replacement) const {
         const auto now = Cluster::find(arguments_);
         if (!now) return now.error();
         if (recreated(now->statefulset()) != recreated(cluster_.statefulset()))
             return fail(Exit::refused,
                         "the StatefulSet was changed in the meantime; repeat this command");
-        return replace_statefulset(*now, replacement, wait_);
+        if (const std::string why = pods_refusal(objects_of(now->pods())); !why.empty())
+            return fail(Exit::refused, why);
+        return replace_statefulset(*now, {command(), replacement}, wait_);
     }
 
     // The chart sets the same variable, so the next helm upgrade restarts nothing.
@@ -169,6 +174,9 @@ class Resize {
             {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate",
              "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)});
         if (!set) return print_failure(set.error(), cluster_.spoken());
+        // From here on, Kubernetes and the agents finish the change by themselves.
+        if (const auto cleared = clear_change(cluster_); !cleared)
+            return print_failure(cleared.error(), cluster_.spoken());
         std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;
         const bool rolled = eventually(deadline(), [&] {
             now = cluster_.statefulset_now();
@@ -177,8 +185,10 @@ class Resize {
                        number_field(*now, "/spec/replicas");
         });
         if (rolled) return Exit::ok;
-        return fail(Exit::timed_out, "the volumes have grown, but not all pods are ready after " +
-                                         arguments_.wait + "; see " + cluster_.command("status"));
+        return fail(Exit::timed_out,
+                    "the volumes have grown, but the rollout has not ended after " +
+                        arguments_.wait + "; it continues by itself; see " +
+                        cluster_.command("status"));
     }
 
     std::chrono::steady_clock::time_point deadline() const {
@@ -198,7 +208,7 @@ Exit resize(const ResizeArguments& arguments) {
                     "--storage: \"" + arguments.storage + "\" is not a size such as 20Gi");
     const auto wait = duration_of("--wait", arguments.wait);
     if (!wait) return Exit::usage;
-    const auto cluster = Cluster::find(arguments);
+    const auto cluster = find_for_change(arguments, "resize", *wait);
     if (!cluster) return cluster.error();
     return Resize(*cluster, arguments, *size, *wait).carry_out();
 }
@@ -212,8 +222,6 @@ void add_resize(const Verb& program) {
     add_target(verb, *arguments);
     verb.add_option("--storage", arguments->storage, "new size of each volume, such as 20Gi")
         .required();
-    verb.add_option("--save", arguments->save, "directory for a copy of the StatefulSet")
-        .show_default();
     verb.add_option("--wait", arguments->wait, "timeout for each step").show_default();
     verb.runs([arguments] { return resize(*arguments); });
 }

@@ -12,10 +12,12 @@
 #include <set>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/kubernetes/unfinished_change.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli::kubectl {
@@ -56,6 +58,20 @@ std::string selector_of(const Json& statefulset) {
     for (const auto& [key, value] : labelled.items())
         text += (text.empty() ? "" : ",") + key + "=" + value.get<std::string>();
     return text;
+}
+
+// The pods of a StatefulSet that is being replaced still run, so the cluster must still be found.
+std::optional<Json> statefulset_to_recreate(const Cluster& cluster, const std::string& name) {
+    const Json services =
+        cluster.get({"services", "--selector", "app.kubernetes.io/name=quorate"}).value_or(Json());
+    for (const Json& service : field(services, "/items")) {
+        auto change = unfinished_change_in(service);
+        const std::string noted = change ? text_field(change->statefulset, "/metadata/name") : "";
+        if (noted.empty() || (!name.empty() && noted != name)) continue;
+        change->statefulset["metadata"].update({{"uid", ""}, {"resourceVersion", ""}});
+        return std::optional<Json>(std::in_place, std::move(change->statefulset));
+    }
+    return std::nullopt;
 }
 
 std::string program_of(const CommonArguments& arguments) {
@@ -151,6 +167,10 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
         if (arguments.name.empty() ? all.size() == 1
                                    : one["metadata"]["name"] == bare(arguments.name))
             found = one;
+    if (!found && (all.empty() || !arguments.name.empty())) {
+        found = statefulset_to_recreate(cluster, bare(arguments.name));
+        cluster.statefulset_is_missing_ = found.has_value();
+    }
     if (!found) {
         const std::string there = all.empty()
                                       ? "this namespace has none; choose another with --namespace"
@@ -166,6 +186,10 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     if (!pods) return tl::unexpected(print_failure(pods.error(), cluster.spoken_));
     cluster.pods_ = std::move(*pods);
     return cluster;
+}
+
+bool Cluster::statefulset_is_deleted() const {
+    return statefulset_is_missing_ || !field(statefulset_, "/metadata/deletionTimestamp").is_null();
 }
 
 std::uint32_t Cluster::replicas() const {
@@ -198,6 +222,7 @@ Result<void> Cluster::refresh() {
     auto object = get({"statefulset", name_});
     if (!object) return tl::unexpected(object.error());
     statefulset_ = std::move(*object);
+    statefulset_is_missing_ = false;
     auto listed = pods_now();
     if (!listed) return tl::unexpected(listed.error());
     pods_ = std::move(*listed);

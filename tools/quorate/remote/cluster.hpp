@@ -60,6 +60,9 @@ class Cluster {
 
     const std::string& name() const { return name_; }
     const Json& statefulset() const { return statefulset_; }
+    // Its deletion has begun, or is over. In that case statefulset() is the object that an
+    // interrupted `resize` or `policy` has to create.
+    bool statefulset_is_deleted() const;
     std::string space() const { return statefulset_["metadata"]["namespace"]; }
     std::uint32_t replicas() const;
     // One for every replica that is desired or has a pod.
@@ -104,6 +107,7 @@ class Cluster {
     Words kubectl_;  // with the flags that are passed on
     Span timeout_{};
     Json statefulset_;
+    bool statefulset_is_missing_ = false;
     std::string name_;
     Spoken spoken_;
     std::vector<Pod> pods_;

@@ -164,7 +164,8 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
     const auto watch = [&store, shared = home_at(dir).cluster()](Loop& loop) {
         return std::make_unique<agent::FileWatch>(loop, store, shared);
     };
-    const auto exit = static_cast<Exit>(agent::run_agent(*config, {store, watch}));
+    const auto exit =
+        static_cast<Exit>(agent::run_agent(*config, {store, watch, agent::prompt_stop(store)}));
     if (exit == Exit::ok) forget_starts(home_at(dir), config->generation.id, config->self);
     return exit;
 }

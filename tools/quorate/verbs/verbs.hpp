@@ -47,6 +47,7 @@ void add_set(const Verb& program, Reach reach);
 void add_run(const Verb& program);
 void add_certificates(const Verb& program, Reach reach);
 void add_control_plane(const Verb& program);
+void add_delete_stuck_pods(const Verb& program);
 void add_version(const Verb& program);
 
 }  // namespace quorate::cli

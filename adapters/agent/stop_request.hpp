@@ -1,0 +1,70 @@
+// Turns SIGTERM and SIGINT into StopRequested for the core. It asks the agent's place what the
+// signal means, and asks again as long as the stop waits for the quorum. It also ends a stop that
+// makes no progress.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "adapters/base/loop.hpp"
+#include "adapters/base/record_store.hpp"
+#include "adapters/base/stop_terms.hpp"
+#include "adapters/log/log.hpp"
+#include "core/model/observation.hpp"
+#include "core/model/state.hpp"
+
+namespace quorate::agent {
+
+struct StopSource {
+    // Blocks, and is called on another thread. A Failure: the meaning is unknown for now.
+    std::function<Result<StopTerms>()> terms;
+    // The place waits for a stopping agent much longer than a stop takes. So the agent may wait for
+    // the quorum, and must limit the stop itself.
+    bool has_long_grace = false;
+};
+
+// For a place in which a stop never waits for the quorum.
+StopSource prompt_stop(std::shared_ptr<RecordStore> store);
+
+class StopRequest {
+  public:
+    struct Hooks {
+        std::function<void(Observation)> post;
+        std::function<void(const Desired&)> desired_is;
+        std::function<void(std::string reason)> leave;  // ends the agent in order
+    };
+
+    // `desired_wait`: how long a stop waits for a place that does not answer.
+    StopRequest(Loop& loop, StopSource source, Span desired_wait, log::Log& log, Hooks hooks);
+
+    void listen();
+    // To be called every second.
+    void tick(const State& state, bool etcd_runs);
+
+  private:
+    void ask();
+    void answered(const StopTerms& terms);
+    void unanswered(const Failure& failure);
+    void defer();
+    void begin_stop();
+    void exit_after(Span limit);
+
+    Loop& loop_;
+    const StopSource source_;
+    const Span desired_wait_;
+    log::Log& log_;
+    const Hooks hooks_;
+    Signals signals_;
+    Timer ask_again_;
+    Timer limit_;
+    // All since boot.
+    std::optional<Instant> signalled_at_;
+    std::optional<Instant> exit_at_;
+    Instant idle_since_;
+    std::optional<StopRequested> posted_;
+    std::optional<Tasks> tasks_;  // from the signal on
+};
+
+}  // namespace quorate::agent

@@ -1,0 +1,22 @@
+// What a request to stop (SIGTERM) means for an agent, as the place in which it runs explains it:
+// a restart that can wait for the quorum, or an end that cannot.
+#pragma once
+
+#include <optional>
+
+#include "core/model/policy.hpp"
+
+namespace quorate {
+
+enum class StopTiming {
+    when_quorum_allows,  // the replica comes back, and its place waits for it
+    now,
+    at_once,  // the whole cluster is being removed, and the removal waits for this process
+};
+
+struct StopTerms {
+    StopTiming timing = StopTiming::now;
+    std::optional<Desired> desired;  // as read for this answer; nullopt: there is none to read
+};
+
+}  // namespace quorate

@@ -1,0 +1,105 @@
+#include "tools/quorate/kubernetes/pod_rollout.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <iterator>
+#include <sstream>
+
+#include "adapters/base/json_field.hpp"
+#include "adapters/places/pod/stuck_pods.hpp"
+#include "adapters/status/findings.hpp"
+#include "tools/quorate/kubernetes/unfinished_change.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+// A pod that the quorum can spare has ended sooner.
+constexpr std::int64_t usual_stop_seconds = 15;
+
+bool is_terminating(const Pod& pod) {
+    return !field(pod.object, "/metadata/deletionTimestamp").is_null();
+}
+
+bool rolls_by_itself(const Json& statefulset) {
+    return text_field(statefulset, "/spec/updateStrategy/type") == "RollingUpdate";
+}
+
+bool pods_remain_to_be_replaced(const Cluster& cluster) {
+    const Json& statefulset = cluster.statefulset();
+    if (std::ranges::any_of(cluster.pods(), is_terminating)) return true;
+    if (field(statefulset, "/status/observedGeneration").is_null()) return false;
+    return number_field(statefulset, "/status/observedGeneration") <
+               number_field(statefulset, "/metadata/generation") ||
+           (rolls_by_itself(statefulset) &&
+            number_field(statefulset, "/status/updatedReplicas") +
+                    number_field(statefulset, "/spec/updateStrategy/rollingUpdate/partition") <
+                cluster.replicas());
+}
+
+std::optional<Finding> waiting_pod(const Cluster& cluster, const Pod& pod) {
+    if (!is_terminating(pod) || !kube::is_ready(pod.object) ||
+        pod.ordinal.value >= cluster.replicas())
+        return std::nullopt;
+    const std::string killed_at = text_field(pod.object, "/metadata/deletionTimestamp");
+    const std::int64_t asked_at = seconds_in(killed_at).value_or(0) -
+                                  number_field(pod.object, "/metadata/deletionGracePeriodSeconds");
+    if (std::time(nullptr) < asked_at + usual_stop_seconds) return std::nullopt;
+    return Finding{
+        Topic::work,
+        pod.ordinal,
+        Instant{} + seconds(asked_at),
+        "the pod was asked to end, but the quorum needs its etcd",
+        "keeps it serving until the other replicas serve; Kubernetes kills it at " + killed_at,
+        "repair the replicas that are down, and do not delete this pod by force",
+        {}};
+}
+
+std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
+    if (!rolls_by_itself(cluster.statefulset()) ||
+        !kube::holds_up_rollout(pod.object, cluster.statefulset()))
+        return std::nullopt;
+    Words command{"kubectl", "delete", "pod", pod.name};
+    std::istringstream flags(cluster.spoken().flags);
+    command.insert(command.end(), std::istream_iterator<std::string>(flags), {});
+    return Finding{Topic::replica,
+                   pod.ordinal,
+                   Instant{},
+                   "the pod is not ready and still has a former template, so the rollout waits",
+                   "waits for this pod",
+                   "if the new template repairs the pod, delete it; its volume stays",
+                   command};
+}
+
+Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
+    const bool is_missing = cluster.statefulset_is_deleted();
+    return {Topic::replica,
+            std::nullopt,
+            Instant{},
+            "a " + change.command.front() + " command has begun and not finished" +
+                (is_missing ? "; it has deleted the StatefulSet, so no pod is replaced" : ""),
+            "keeps etcd serving; only a person has the rights to finish this",
+            is_missing ? "unless that command is still running, continue it"
+                       : "unless that command is still running, abandon it with " +
+                             command_to_abandon(cluster) + ", or continue it",
+            command_to_continue(cluster, change)};
+}
+
+}  // namespace
+
+void add_pod_rollout(const Cluster& cluster, Json& picture) {
+    Json& status = picture["status"];
+    const auto add = [&status](const std::optional<Finding>& finding) {
+        if (finding) status["problems"].push_back(agent::finding_json(*finding));
+    };
+    for (const Pod& pod : cluster.pods())
+        add(waiting_pod(cluster, pod));
+    for (const Pod& pod : cluster.pods())
+        add(stuck_pod(cluster, pod));
+    // A person who may not read Services still gets the rest.
+    if (const auto change = unfinished_change(cluster).value_or(std::nullopt))
+        add(finding_of(cluster, *change));
+    if (status["phase"] == "steady" && pods_remain_to_be_replaced(cluster))
+        status["phase"] = "rolling-out";
+}
+
+}  // namespace quorate::cli::kubectl

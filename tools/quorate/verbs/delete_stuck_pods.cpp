@@ -1,0 +1,35 @@
+// quorate delete-stuck-pods: the program of the chart's Job (adapters/places/pod/stuck_pods.hpp).
+#include <iostream>
+
+#include "adapters/places/pod/access.hpp"
+#include "adapters/places/pod/stuck_pods.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+Exit delete_stuck_pods(const kube::Names& names) {
+    auto access = kube::in_cluster();
+    if (!access) return fail(Exit::usage, access.error());
+    const auto client = kube::Client::create(std::move(*access));
+    if (!client) return fail(Exit::usage, client.error());
+    const auto deleted = kube::delete_stuck_pods(**client, names);
+    if (!deleted) return fail(Exit::failed, deleted.error());
+    for (const std::string& pod : *deleted)
+        std::cout << "deleted " << pod << ": it was not ready, and had a former template\n";
+    if (deleted->empty()) std::cout << "no pod holds up the rollout\n";
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_delete_stuck_pods(const Verb& program) {
+    auto names = std::make_shared<kube::Names>();
+    const Verb verb = program.add_verb(
+        "delete-stuck-pods", "deletes unready pods that hold up a rollout; used by the chart");
+    verb.add_option("namespace", names->space, "namespace of the StatefulSet").required();
+    verb.add_option("name", names->statefulset, "name of the StatefulSet").required();
+    verb.runs([names] { return delete_stuck_pods(*names); });
+}
+
+}  // namespace quorate::cli
