@@ -166,11 +166,13 @@ struct Progress {
     OperationStage stage = OperationStage::open;
     std::optional<Ordinal> turn;
     bool holds_etcd = false;
+    Epoch epoch;
 };
 Progress progress_of(const Facts& facts) {
     Progress progress;
     if (!facts.record) return progress;
     progress.turn = facts.record->turn;
+    progress.epoch = facts.record->epoch;
     progress.holds_etcd = restore_holds_etcd(facts);
     if (const auto& operation = facts.record->operation) {
         progress.operation = operation->id;
@@ -181,6 +183,8 @@ Progress progress_of(const Facts& facts) {
 void note_progress(State& state, const Progress& before) {
     Facts& facts = state.facts;
     const Progress now = progress_of(facts);
+    // A change of the old cluster's members would take the seed of the new one for its target.
+    if (now.epoch != before.epoch) state.change = ChangeState{};
     if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
     if (now.operation == before.operation && now.stage == before.stage) return;
     facts.operations.stage_seen_at = state.now;

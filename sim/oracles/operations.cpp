@@ -31,6 +31,8 @@ void OperationChecks::stopping(std::uint8_t o) {
         world_.cluster.serves(o) && since != Instant{} && since + unknowable < now;
     const bool could_wait = facts.desired->replicas >= 3 && o < facts.desired->replicas &&
                             facts.halted_because.empty() && facts.record;
+    // A replica that was scaled down has stopped waiting, also if it is desired again by now.
+    if (world_.oracles.scaled_lately()) return;
     if (repeats || !is_needed || !could_wait) return;
     // Without a record that holds, agents cannot agree on a turn.
     const bool has_turns = !facts.record_unwritten && !record_was_changed_;

@@ -78,6 +78,7 @@ class Oracles : private PartOfWorld {
     // This volume is not the one that its member last ran on, and something outside of it shows
     // that.
     bool is_amnesiac(std::uint8_t o) const;
+    bool scaled_lately() const;
     bool has_lost(std::uint8_t o) const { return lost_[o]; }
     Instant served_at(std::uint8_t o) const { return served_at_[o]; }
     Instant serves_since(std::uint8_t o) const { return serves_since_[o]; }  // zero: it does not
@@ -135,7 +136,6 @@ class Oracles : private PartOfWorld {
     void rebuilding(std::uint8_t o, const RebuildEtcd& how);
     void check_evidence_of_loss(std::uint8_t agent, const View& target);
     void check_succession(std::uint8_t leader, MemberId target);
-    bool scaled_lately() const;
     bool some_member_served_just_now() const;
     // The member serves, or it served when an agent decided at `decided`.
     bool lives(std::uint8_t o, Instant decided) const;

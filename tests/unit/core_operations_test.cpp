@@ -267,6 +267,13 @@ TEST(Restore, EndsEveryOtherWaitOfAReplica) {
     state.replica.phase = ReplicaPhase::awaiting_admission;
     EXPECT_EQ("J20 -> examining", moved(turn_replica(state)));
 }
+TEST(Restore, EndsAChangeOfTheOldClustersMembers) {
+    State state = holding(committed, 3, 1);
+    state.change.phase = ChangePhase::catching_up;
+    ClusterRecord next = with_restored_epoch(installing().facts);
+    ++next.revision.value;
+    EXPECT_EQ(ChangePhase::idle, observe(state, RecordSeen{next, {}}).next.change.phase);
+}
 TEST(Restore, ThatWasCancelledOpensNoEpoch) {
     State state = installing();
     state.facts.operations.installed = id;
