@@ -8,6 +8,7 @@
 
 #include "adapters/pki/authority.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
+#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -204,7 +205,7 @@ struct LongKilledRollout : RollingRestart {
             std::chrono::milliseconds(std::uniform_int_distribution(0, 4'000)(random)));
     }
 
-    std::mt19937 random{38};
+    std::mt19937 random{test::seed()};
 };
 
 TEST_F(LongKilledRollout, OfSettingsEndsByItself) {
