@@ -155,13 +155,14 @@ Result<void> write_authority(const fs::path& dir, const Authority& authority) {
     return write_locked(dir, authority);
 }
 
-Result<void> replace_authority(const fs::path& dir, const Authority& before,
-                               const Authority& next) {
+Result<std::optional<Authority>> change_authority(
+    const fs::path& dir, const std::function<Result<Authority>(const Authority&)>& step) {
     const auto turn = QUORATE_TRY(take_turn(dir));
-    const auto now = QUORATE_TRY(read_authority(dir));
-    if (now == next) return {};
-    if (now != before) return refused("another command has changed the CA; repeat this one", dir);
-    return write_locked(dir, next);
+    const auto before = QUORATE_TRY(read_authority(dir));
+    if (!before) return before;
+    const Authority after = QUORATE_TRY(step(*before));
+    if (after != *before) QUORATE_TRY(write_locked(dir, after));
+    return std::optional(after);
 }
 
 }  // namespace quorate::pki

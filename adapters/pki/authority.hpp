@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -53,8 +54,10 @@ std::vector<std::string> fingerprints_in(const std::string& certificates);
 Result<std::optional<Authority>> read_authority(const std::filesystem::path& dir);
 // Replaces all files at once; durable when it returns. Creates the directory.
 Result<void> write_authority(const std::filesystem::path& dir, const Authority& authority);
-// The same for a step from `before`. Refused when another process has taken a different step.
-Result<void> replace_authority(const std::filesystem::path& dir, const Authority& before,
-                               const Authority& next);
+// Reads them, and writes what `step` makes of them, while no other process can. Returns the result;
+// nullopt as above.
+Result<std::optional<Authority>> change_authority(
+    const std::filesystem::path& dir,
+    const std::function<Result<Authority>(const Authority&)>& step);
 
 }  // namespace quorate::pki

@@ -1,44 +1,61 @@
 #include "adapters/pki/ca_rotation.hpp"
 
-#include <cstdlib>
-
 #include "adapters/clock/clock.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/x509.hpp"
 #include "core/base/mix.hpp"
 
 namespace quorate::pki {
+namespace {
 
-OperationId rollout_of(const Authority& ca) {
-    std::uint64_t id = ca.revision;
-    for (const std::string& fingerprint : fingerprints_in(ca.certificates))
-        id = mix(id, std::strtoull(fingerprint.c_str(), nullptr, 16));
-    return OperationId{id | 1};
+// The lower bits of an id are a digest of the upper ones, the kind of rollout and the CA that
+// signs. That CA stays the same until the rollout has taken its last step.
+constexpr std::uint64_t digest_mask = (std::uint64_t{1} << 40) - 1;
+
+bool is_id_for(CaRollout kind, OperationId rollout, const Authority& ca) {
+    return id_for(kind, ca, rollout.value) == rollout;
 }
 
-bool has_expired(const Authority& ca) {
-    const std::vector<Certificate> trusted = certificates_in(ca.certificates);
-    return !trusted.empty() && end_of(trusted.front().get()) <= clock::wall();
-}
-
-bool next_signs_after(OperationId rollout, const Authority& ca) {
-    return stage_of(ca) == Stage::next_is_trusted && rollout_of(ca) == rollout;
-}
-
-Result<void> advance_ca_after(OperationId rollout, const std::filesystem::path& dir) {
-    const auto ca = QUORATE_TRY(read_authority(dir));
-    if (!ca) return {};
-    if (next_signs_after(rollout, *ca)) {
-        const Authority next = QUORATE_TRY(sign_by_next(*ca));
-        QUORATE_TRY(replace_authority(dir, *ca, next));
-    } else if (stage_of(*ca) != Stage::next_signs) {
-        return {};
-    }
+Result<void> renew_client_once_next_signs(const std::filesystem::path& dir) {
     const std::vector<Listed> listed = QUORATE_TRY(list(dir));
     for (const Listed& one : listed)
         if (one.file == "client.crt" && one.signed_by != listed.front().fingerprint)
             QUORATE_TRY(renew(dir, {"client"}));
     return {};
+}
+
+}  // namespace
+
+OperationId id_for(CaRollout rollout, const Authority& ca, std::uint64_t random) {
+    const std::vector<std::string> trusted = fingerprints_in(ca.certificates);
+    const std::uint64_t upper = random & ~digest_mask;
+    const std::uint64_t digest = mix_text(mix(upper, static_cast<std::uint64_t>(rollout)),
+                                          trusted.empty() ? "" : trusted.front());
+    return OperationId{upper | (digest & digest_mask) | 1};
+}
+
+Result<Authority> ca_at(RolloutPoint point, OperationId rollout, const Authority& ca) {
+    const Stage stage = stage_of(ca);
+    const bool begins = is_id_for(CaRollout::begin, rollout, ca);
+    if (point == RolloutPoint::after_restarts)
+        return begins && stage == Stage::next_is_trusted ? sign_by_next(ca) : ca;
+    if (begins && stage == Stage::settled) return trust_next(ca);
+    if (is_id_for(CaRollout::finish, rollout, ca) && stage == Stage::next_signs)
+        return forget_former(ca);
+    return ca;
+}
+
+Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir) {
+    const auto step = [&](const Authority& ca) { return ca_at(point, rollout, ca); };
+    const auto ca = QUORATE_TRY(change_authority(dir, step));
+    if (point == RolloutPoint::after_restarts && ca && stage_of(*ca) == Stage::next_signs)
+        return renew_client_once_next_signs(dir);
+    return {};
+}
+
+bool has_expired(const Authority& ca) {
+    const std::vector<Certificate> trusted = certificates_in(ca.certificates);
+    return !trusted.empty() && end_of(trusted.front().get()) <= clock::wall();
 }
 
 }  // namespace quorate::pki

@@ -1,7 +1,15 @@
-// Ties the steps of a CA rotation (authority.hpp) to the rolling restarts between them. etcd reads
-// its CAs only when it starts, so the next CA may sign only after every member has been restarted.
+// A CA rotation (authority.hpp) as two rolling restarts, since etcd reads its CAs only when it
+// starts. Agents take each step of the CA, so a command changes nothing before its request:
+//
+//     rollout   before a replica restarts      after all have restarted
+//     begin     the next CA is trusted too     the next CA signs
+//     finish    the old CA is not trusted
+//
+// The id of such a rollout says which of the two it is, and for which CA. So it needs no further
+// content, and it can never act on a later CA.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 
 #include "adapters/pki/authority.hpp"
@@ -9,18 +17,21 @@
 
 namespace quorate::pki {
 
-// The id of the rollout that makes every member trust these CAs. It follows from the CA and its
-// revision, so no rollout that began before this step was written can have it.
-OperationId rollout_of(const Authority& ca);
+enum class CaRollout { begin, finish };
+enum class RolloutPoint { before_restart, after_restarts };
+
+// A new id for this rollout of this CA. It takes 24 bits from `random`.
+OperationId id_for(CaRollout rollout, const Authority& ca, std::uint64_t random);
+
+// What the CA must be at this point of this rollout. It is `ca` itself when that step is taken
+// already, and for a rollout of any other kind.
+Result<Authority> ca_at(RolloutPoint point, OperationId rollout, const Authority& ca);
+
+// Takes that step in a directory. Once the next CA signs, it also issues client.crt, for clients to
+// copy. Safe to repeat, also after a crash and by several processes at once.
+Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir);
 
 // The CA that signs has expired, by the system's clock.
 bool has_expired(const Authority& ca);
-
-// Whether the next CA may sign once this rollout has restarted every replica.
-bool next_signs_after(OperationId rollout, const Authority& ca);
-
-// Takes that step in a directory, and then issues client.crt with the new CA, for clients to copy.
-// Does nothing after any other rollout. Safe to repeat, also after a crash between the two.
-Result<void> advance_ca_after(OperationId rollout, const std::filesystem::path& dir);
 
 }  // namespace quorate::pki

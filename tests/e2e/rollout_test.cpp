@@ -178,6 +178,7 @@ TEST_F(LongRollingRestart, OfACancelledCaRotationIsContinuedAsStatusSays) {
         Words rotate{"certificates", "rotate", "--authority"};
         if (says(flags, "--finish")) rotate.emplace_back("--finish");
         const Process command = begin(rotate);
+        await_first_restart();
         must({"abort"});
         EXPECT_EQ(await_end(3), OperationStage::cancelled);
         cluster().await("the way to continue", [&] {

@@ -8,7 +8,6 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
-#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/places/pod/store.hpp"
 
 namespace quorate::kube {
@@ -155,15 +154,18 @@ Result<void> take_authority(const Client& client, const Names& names, const fs::
     return take(dir, *own, **in_secret, resource);
 }
 
-Result<void> advance_ca_after(OperationId rollout, const Client& client, const Names& names,
-                              const fs::path& dir, Span deadline) {
+Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Client& client,
+                        const Names& names, const fs::path& dir, Span deadline) {
     const Resource resource = authority_secret_of(names);
     const auto found = client.get(resource, Read::quorum, deadline);
     const auto ca = QUORATE_TRY(authority_from(found, resource));
-    if (ca && pki::next_signs_after(rollout, *ca)) {
+    if (!ca) return unavailable("is missing; an agent recreates it", to_text(resource));
+    const Authority next = QUORATE_TRY(pki::ca_at(point, rollout, *ca));
+    if (next != *ca) {
         Json secret = found->body;
-        secret["data"] = data_of(QUORATE_TRY(pki::sign_by_next(*ca)));
+        secret["data"] = data_of(next);
         const Answer written = QUORATE_TRY(client.replace(resource, secret, deadline));
+        if (written.status == 409) return unavailable("another agent was first", to_text(resource));
         if (!written.ok()) return tl::unexpected(failure_of(written, resource));
     }
     return take_authority(client, names, dir, deadline);

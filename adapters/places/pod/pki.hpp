@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <string>
 
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/places/pod/client.hpp"
 #include "adapters/places/pod/store.hpp"
 
@@ -34,9 +34,10 @@ Result<void> ensure_authority(const Client& client, const Names& names,
 Result<void> take_authority(const Client& client, const Names& names,
                             const std::filesystem::path& dir, Span deadline = seconds(5));
 
-// As pki::advance_ca_after(), for the Secret and then for `dir`. Any number of agents may call it
-// at once.
-Result<void> advance_ca_after(OperationId rollout, const Client& client, const Names& names,
-                              const std::filesystem::path& dir, Span deadline = seconds(3));
+// As pki::advance_ca(), for the Secret and then for `dir`. Any number of agents may call it at
+// once.
+Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Client& client,
+                        const Names& names, const std::filesystem::path& dir,
+                        Span deadline = seconds(3));
 
 }  // namespace quorate::kube

@@ -54,7 +54,7 @@ rules:
       - {{ $name }}-{{ $ordinal }}
       {{- end }}
     verbs: [patch]
-  # The CA that signs etcd's certificates. In a CA rotation, an agent makes the new CA sign.
+  # The CA that signs etcd's certificates. In a CA rotation, the agents change it.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-etcd-certs]

@@ -594,7 +594,7 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The CA that signs etcd's certificates. In a CA rotation, an agent makes the new CA sign.
+  # The CA that signs etcd's certificates. In a CA rotation, the agents change it.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]

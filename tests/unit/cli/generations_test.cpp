@@ -33,9 +33,15 @@ struct Generations : testing::Test {
         ASSERT_TRUE(kept) << kept.error().what;
     }
     pki::Authority ca() const { return pki::read_authority(layout.pki()).value().value(); }
-    void add_next_ca() const {
-        ASSERT_TRUE(pki::ensure_pki(layout.pki(), {"localhost"}));
-        ASSERT_TRUE(pki::write_authority(layout.pki(), pki::trust_next(ca()).value()));
+    // Returns the id of the rollout.
+    OperationId begin_ca_rotation() const {
+        EXPECT_TRUE(pki::ensure_pki(layout.pki(), {"localhost"}));
+        const OperationId rollout = pki::id_for(pki::CaRollout::begin, ca(), ~std::uint64_t{0});
+        restart_for(rollout);
+        return rollout;
+    }
+    void restart_for(OperationId rollout) const {
+        EXPECT_TRUE(pki::advance_ca(pki::RolloutPoint::before_restart, rollout, layout.pki()));
     }
 
     const test::TempDir dir;
@@ -88,9 +94,9 @@ TEST_F(Generations, AnAgentThatCrashesWithOneGivesItUpAfterThreeStarts) {
 }
 
 TEST_F(Generations, TheNextCaSignsTheClientsCertificateAfterItsOwnRollout) {
-    add_next_ca();
+    const OperationId rollout = begin_ca_rotation();
     const std::string next = pki::fingerprints_in(ca().certificates).back();
-    commit_and_keep(pki::rollout_of(ca()), {});
+    commit_and_keep(rollout, {});
     EXPECT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
     const auto listed = pki::list(layout.pki()).value();
     for (const pki::Listed& one : listed)
@@ -100,9 +106,28 @@ TEST_F(Generations, TheNextCaSignsTheClientsCertificateAfterItsOwnRollout) {
 }
 
 TEST_F(Generations, TheNextCaDoesNotSignAfterAnotherRollout) {
-    add_next_ca();
+    begin_ca_rotation();
     commit_and_keep(id, {});
     EXPECT_EQ(pki::stage_of(ca()), pki::Stage::next_is_trusted);
+}
+
+TEST_F(Generations, OnlyTheFirstRestartOfARotationAddsACa) {
+    const OperationId rollout = begin_ca_rotation();
+    const pki::Authority first = ca();
+    restart_for(rollout);
+    EXPECT_EQ(ca(), first);
+}
+
+TEST_F(Generations, TheRolloutsOfOneRotationNeverActOnTheNext) {
+    const OperationId begin = begin_ca_rotation();
+    commit_and_keep(begin, {});
+    const OperationId finish = pki::id_for(pki::CaRollout::finish, ca(), 0);
+    restart_for(finish);
+    restart_for(begin);
+    EXPECT_EQ(pki::stage_of(ca()), pki::Stage::settled);
+    commit_and_keep(begin_ca_rotation(), {});
+    restart_for(finish);
+    EXPECT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
 }
 
 }  // namespace

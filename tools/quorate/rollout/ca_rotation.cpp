@@ -3,7 +3,6 @@
 #include <iostream>
 #include <memory>
 
-#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/pod/pki.hpp"
 #include "tools/quorate/print/json_text.hpp"
@@ -14,19 +13,21 @@
 namespace quorate::cli {
 namespace {
 
+using pki::CaRollout;
+using pki::RolloutPoint;
+
 // Where the CA of a cluster is kept.
 class CaStore {
   public:
     virtual ~CaStore() = default;
 
     virtual Result<pki::Authority> read() = 0;
-    // Refused when another process has changed the CA since it was last read or written here.
-    virtual Result<void> replace(const pki::Authority& next) = 0;
-    // Reissues the certificate that clients copy, unless the CA that signs now has issued it.
-    virtual Result<void> renew_for_clients() = 0;
+    // As pki::advance_ca().
+    virtual Result<void> advance(RolloutPoint point, OperationId rollout) = 0;
     virtual Result<void> renew_all() = 0;
 
-    virtual bool has_running_replicas() const = 0;
+    // Some etcd runs with TLS, or is about to.
+    virtual bool needs_restarts() const = 0;
     // The `self` of each agent's status. Unavailable: an agent does not answer.
     virtual Result<std::vector<nlohmann::json>> ask_agents() const = 0;
     virtual std::string for_clients() const = 0;
@@ -40,19 +41,18 @@ class CaDirectory final : public CaStore {
         const auto found = QUORATE_TRY(pki::read_authority(layout_.pki()));
         if (!found)
             return refused("has no ca.crt and ca.key; quorate up creates them", layout_.pki());
-        return known_ = *found;
+        return *found;
     }
-    Result<void> replace(const pki::Authority& next) override {
-        QUORATE_TRY(pki::replace_authority(layout_.pki(), known_, next));
-        known_ = next;
-        return {};
+    Result<void> advance(RolloutPoint point, OperationId rollout) override {
+        return pki::advance_ca(point, rollout, layout_.pki());
     }
-    Result<void> renew_for_clients() override { return pki::advance_ca_after({}, layout_.pki()); }
     Result<void> renew_all() override {
         QUORATE_TRY(pki::renew(layout_.pki()));
         return {};
     }
-    bool has_running_replicas() const override { return !runs_no_replica(layout_); }
+    bool needs_restarts() const override {
+        return !runs_no_replica(layout_) && kept_setup(layout_).value_or(Setup()).tls;
+    }
     Result<std::vector<nlohmann::json>> ask_agents() const override {
         std::vector<nlohmann::json> agents;
         for (const nlohmann::json& answer : ask_status(layout_))
@@ -63,7 +63,6 @@ class CaDirectory final : public CaStore {
 
   private:
     const machine::Layout layout_;
-    pki::Authority known_;
 };
 
 // Reads and writes the Secret with the caller's rights.
@@ -76,17 +75,16 @@ class CaSecret final : public CaStore {
         secret_ = QUORATE_TRY(cluster_.get({"secret", name_}));
         return kube::authority_in(secret_, "secret " + name_);
     }
-    Result<void> replace(const pki::Authority& next) override {
+    Result<void> advance(RolloutPoint point, OperationId rollout) override {
+        const pki::Authority ca = QUORATE_TRY(read());
+        const pki::Authority next = QUORATE_TRY(pki::ca_at(point, rollout, ca));
+        if (next == ca) return {};
         secret_["data"] = kube::data_of(next);
-        const std::string written = QUORATE_TRY(cluster_.kubectl(
-            {"replace", "--filename", "-", "--output", "json"}, json_line(secret_)));
-        secret_ = json_in(written);
+        QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret_)));
         return {};
     }
-    // Clients do not use the pods' certificates, and the agents renew those of quorate.clients.
-    Result<void> renew_for_clients() override { return {}; }
     Result<void> renew_all() override { return renew_in_pods(cluster_); }
-    bool has_running_replicas() const override { return !cluster_.pods().empty(); }
+    bool needs_restarts() const override { return !cluster_.pods().empty(); }
     Result<std::vector<nlohmann::json>> ask_agents() const override {
         std::vector<nlohmann::json> agents;
         for (const Reply& one : cluster_.exec_everywhere({"quorate", "status", "--own"})) {
@@ -117,28 +115,24 @@ std::unique_ptr<CaStore> ca_store_of(const Target& target) {
     return std::make_unique<CaSecret>(*target.cluster());
 }
 
-const char* title_of_step(CaStep step) {
-    return step == CaStep::begin ? "CA rotation: trust the new CA"
-                                 : "CA rotation: stop trusting the old CA";
+const char* title_of_step(CaRollout step) {
+    return step == CaRollout::begin ? "CA rotation: trust the new CA"
+                                    : "CA rotation: stop trusting the old CA";
 }
 
-std::string command_for(const Target& target, CaStep step) {
+std::string command_for(const Target& target, CaRollout step) {
     return target.command("certificates rotate",
-                          step == CaStep::begin ? " --authority" : " --authority --finish");
+                          step == CaRollout::begin ? " --authority" : " --authority --finish");
 }
 
-// The rollout that must follow; nullopt: the step is complete.
-using NeededRollout = std::optional<OperationId>;
+OperationId new_rollout_id(CaRollout step, const pki::Authority& ca) {
+    return pki::id_for(step, ca, new_operation_id().value);
+}
 
-Result<NeededRollout> add_next_ca(CaStore& store, pki::Authority ca, bool replicas_run) {
-    if (pki::stage_of(ca) == pki::Stage::next_signs) return NeededRollout();
-    if (pki::stage_of(ca) == pki::Stage::settled)
-        ca = QUORATE_TRY(pki::trust_next(ca));
-    else
-        ++ca.revision;  // an earlier attempt has used up the id of this revision
-    if (!replicas_run) ca = QUORATE_TRY(pki::sign_by_next(ca));
-    QUORATE_TRY(store.replace(ca));
-    return replicas_run ? NeededRollout(pki::rollout_of(ca)) : std::nullopt;
+// What the agents would do during this rollout.
+Result<void> advance_without_restarts(CaStore& store, OperationId rollout) {
+    QUORATE_TRY(store.advance(RolloutPoint::before_restart, rollout));
+    return store.advance(RolloutPoint::after_restarts, rollout);
 }
 
 Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority& ca) {
@@ -148,26 +142,24 @@ Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority&
     return false;
 }
 
-Result<NeededRollout> remove_old_ca(const Target& target, CaStore& store, pki::Authority ca,
-                                    bool replicas_run) {
+// Refuses a second step that would cut clients off. Returns the id of its rollout.
+Result<OperationId> prepare_finish(const Target& target, CaStore& store, pki::Authority ca) {
     // An expired CA has cut every client off already, so no client needs time.
     if (pki::has_expired(ca)) {
-        QUORATE_TRY(add_next_ca(store, ca, replicas_run));
+        QUORATE_TRY(advance_without_restarts(store, new_rollout_id(CaRollout::begin, ca)));
         ca = QUORATE_TRY(store.read());
         std::cout << "the old CA has expired; " << store.for_clients() << std::flush;
     }
-    const std::string begin = command_for(target, CaStep::begin);
+    const std::string begin = command_for(target, CaRollout::begin);
     switch (pki::stage_of(ca)) {
         case pki::Stage::next_is_trusted:
             return refused("the first step is unfinished, so nothing was changed; run " + begin,
                            "");
         case pki::Stage::next_signs:
             QUORATE_TRY(store.renew_all());
-            ca = QUORATE_TRY(pki::forget_former(ca));
-            QUORATE_TRY(store.replace(ca));
             break;
         case pki::Stage::settled:
-            if (replicas_run && QUORATE_TRY(some_etcd_trusts_old_ca(store, ca))) break;
+            if (QUORATE_TRY(some_etcd_trusts_old_ca(store, ca))) break;
             return refused(
                 "no CA rotation is under way, so nothing was changed. A new CA in one step would "
                 "cut off every client that reads ca.crt only at startup, such as kube-apiserver; "
@@ -175,56 +167,46 @@ Result<NeededRollout> remove_old_ca(const Target& target, CaStore& store, pki::A
                     begin,
                 "");
     }
-    return replicas_run ? NeededRollout(new_operation_id()) : std::nullopt;
+    return new_rollout_id(CaRollout::finish, ca);
 }
 
-Result<void> report_step(const Target& target, CaStore& store, CaStep step) {
-    if (step == CaStep::finish) {
-        std::cout << "the CA has been replaced" << std::endl;
-        return {};
-    }
-    if (pki::stage_of(QUORATE_TRY(store.read())) != pki::Stage::next_signs)
-        return refused("another command has changed the CA; run " + command_for(target, step), "");
-    QUORATE_TRY(store.renew_for_clients());
-    std::cout << "every member trusts both the old and the new CA\n"
-              << store.for_clients() << "once all clients have restarted with the new files, run: "
-              << command_for(target, CaStep::finish) << std::endl;
-    return {};
-}
-
-Exit change_ca(Target& target, CaStore& store, CaStep step, Span timeout) {
-    const bool replicas_run = store.has_running_replicas();
+Exit change_ca(Target& target, CaStore& store, CaRollout step, Span timeout) {
+    const bool needs_restarts = store.needs_restarts();
+    // The record is read before the CA, which only a running rollout changes.
+    const auto last = needs_restarts ? last_operation(target) : std::optional<Operation>();
     const auto ca = store.read();
     if (!ca) return fail(Exit::failed, ca.error());
-    if (replicas_run && pki::has_expired(*ca))
+    if (needs_restarts && pki::has_expired(*ca))
         return fail(Exit::refused, "the CA has expired; stop all replicas, run " +
-                                       command_for(target, CaStep::finish) +
+                                       command_for(target, CaRollout::finish) +
                                        ", and start them again");
-    if (replicas_run) {
-        const auto last = last_operation(target);
-        if (!last) return target.print_failure(last.error());
-        if (*last && (*last)->stage < OperationStage::reverting)
-            return (*last)->title == title_of_step(step)
-                       ? watch_operation(target, (*last)->id, timeout)
-                       : refuse_beside(target, **last);
-    }
-    // A rollout that has just ended may have advanced the CA.
-    const auto rollout = [&]() -> Result<NeededRollout> {
-        const pki::Authority newest = QUORATE_TRY(store.read());
-        return step == CaStep::begin ? add_next_ca(store, newest, replicas_run)
-                                     : remove_old_ca(target, store, newest, replicas_run);
-    }();
+    if (!last) return target.print_failure(last.error());
+    if (*last && (*last)->stage < OperationStage::reverting)
+        return (*last)->title == title_of_step(step) ? watch_operation(target, (*last)->id, timeout)
+                                                     : refuse_beside(target, **last);
+    const auto rollout =
+        step == CaRollout::begin ? new_rollout_id(step, *ca) : prepare_finish(target, store, *ca);
     if (!rollout) return target.print_failure(rollout.error());
-    return *rollout ? roll_out(target, {**rollout, title_of_step(step)}, timeout) : Exit::ok;
+    const bool has_begun = step == CaRollout::begin && pki::stage_of(*ca) == pki::Stage::next_signs;
+    if (needs_restarts && !has_begun)
+        return roll_out(target, {*rollout, title_of_step(step)}, timeout);
+    const auto advanced = advance_without_restarts(store, *rollout);
+    return advanced ? Exit::ok : target.print_failure(advanced.error());
 }
 
 }  // namespace
 
-Exit rotate_ca(Target& target, CaStep step, Span timeout) {
+Exit rotate_ca(Target& target, CaRollout step, Span timeout) {
     const std::unique_ptr<CaStore> store = ca_store_of(target);
     if (const Exit exit = change_ca(target, *store, step, timeout); exit != Exit::ok) return exit;
-    const auto reported = report_step(target, *store, step);
-    return reported ? Exit::ok : target.print_failure(reported.error());
+    if (step == CaRollout::finish)
+        std::cout << "the CA has been replaced" << std::endl;
+    else
+        std::cout << "every member trusts both the old and the new CA\n"
+                  << store->for_clients()
+                  << "once all clients have restarted with the new files, run: "
+                  << command_for(target, CaRollout::finish) << std::endl;
+    return Exit::ok;
 }
 
 Result<void> renew_in_pods(const kubectl::Cluster& cluster) {

@@ -120,7 +120,7 @@ Result<void> keep_generation(const machine::Layout& layout, OperationId id) {
         return {};
     const SetupChange change = QUORATE_TRY(read_generation(layout, id));
     QUORATE_TRY(change_locked_setup(layout, change));
-    return pki::advance_ca_after(id, layout.pki());
+    return pki::advance_ca(pki::RolloutPoint::after_restarts, id, layout.pki());
 }
 
 void discard_generation(const machine::Layout& layout, OperationId id) {

@@ -3,6 +3,7 @@
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/places/pod/pki.hpp"
 #include "core/rules/operations.hpp"
+#include "tools/cli/exit.hpp"
 
 namespace quorate::cli {
 
@@ -10,7 +11,7 @@ void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
                               std::shared_ptr<const kube::Client> client,
                               const kube::Names& names) {
     config.generation.keep = [client, names, dir = config.paths.pki](OperationId rollout) {
-        return kube::advance_ca_after(rollout, *client, names, dir);
+        return kube::advance_ca(pki::RolloutPoint::after_restarts, rollout, *client, names, dir);
     };
     if (const auto running = agent::generation_of_running_etcd(config.paths)) {
         config.generation.id = *running;
@@ -19,9 +20,14 @@ void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
     const auto record = store.record();
     if (!record || !*record) return;
     const OperationId wanted = generation_to_start(**record, config.self);
-    // The Secret is read after the record, so it is at least as new as the rollout.
-    if (wanted != OperationId{} && kube::take_authority(*client, names, config.paths.pki))
-        config.generation.id = wanted;
+    if (wanted == OperationId{}) return;
+    const auto advanced = kube::advance_ca(pki::RolloutPoint::before_restart, wanted, *client,
+                                           names, config.paths.pki);
+    if (!advanced) warn(text_of(advanced.error()));
+    // Only a refusal will not go away by itself.
+    if (!advanced && advanced.error().kind != FailureKind::refused) return;
+    config.generation.id = wanted;
+    if (!advanced) config.generation.failure = text_of(advanced.error());
 }
 
 }  // namespace quorate::cli

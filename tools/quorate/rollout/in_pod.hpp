@@ -11,8 +11,9 @@
 
 namespace quorate::cli {
 
-// Sets `config.generation`. Call it once the volume has a CA, with which the record is signed.
-// While the API server is silent, the agent starts with no generation and is restarted again later.
+// Sets `config.generation`, and takes the step of a CA rotation that precedes etcd's start. Call it
+// once the volume has a CA, with which the record is signed. While the API server is silent, the
+// agent starts with no generation and is restarted again later.
 void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
                               std::shared_ptr<const kube::Client> client, const kube::Names& names);
 

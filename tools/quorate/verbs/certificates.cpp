@@ -125,7 +125,7 @@ Exit rotate(const CertificatesArguments& arguments) {
     if (!timeout) return Exit::usage;
     auto target = Target::find(arguments, Target::Needs::files);
     if (!target) return target.error();
-    const CaStep step = arguments.finish ? CaStep::finish : CaStep::begin;
+    const auto step = arguments.finish ? pki::CaRollout::finish : pki::CaRollout::begin;
     if (target->cluster()) {
         if (arguments.replaces_ca) return rotate_ca(*target, step, *timeout);
         if (const auto renewed = renew_in_pods(*target->cluster()); !renewed)

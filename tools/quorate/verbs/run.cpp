@@ -6,6 +6,7 @@
 #include "adapters/agent/agent.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/agent/file_watch.hpp"
+#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/record.hpp"
 #include "adapters/places/machine/sockets.hpp"
@@ -87,7 +88,10 @@ struct Start {
 // that.
 Result<Start> start_with(OperationId generation, const machine::Layout& layout, Ordinal self) {
     SetupChange change;
-    if (generation != OperationId{}) change = QUORATE_TRY(read_generation(layout, generation));
+    if (generation != OperationId{}) {
+        change = QUORATE_TRY(read_generation(layout, generation));
+        QUORATE_TRY(pki::advance_ca(pki::RolloutPoint::before_restart, generation, layout.pki()));
+    }
     const Setup kept = QUORATE_TRY(kept_setup(layout));
     const Setup setup = QUORATE_TRY(with_change(kept, change));
     // Reads the version again at every start: the package may have been upgraded since.
