@@ -63,11 +63,11 @@ together = ['unity=on', 'unity_size=8']
 together_args = '-Wno-subobject-linkage'
 
 subdir('core')
+subdir('replay')
 if get_option('product')
   subdir('adapters')
 endif
 subdir('sim')
-subdir('replay')
 if get_option('product')
   subdir('incident')
   subdir('tools')

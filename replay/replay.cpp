@@ -13,6 +13,7 @@
 #include "core/wire/entry.hpp"
 #include "core/wire/event.hpp"
 #include "core/wire/state.hpp"
+#include "replay/resume.hpp"
 
 namespace quorate::replay {
 namespace {
@@ -49,12 +50,23 @@ std::string first_difference(std::string_view expected, std::string_view got) {
            " bytes, first difference at byte " + std::to_string(at - expected.begin()) + ")";
 }
 
+// What becomes of the events that another release has decided.
+enum class OtherReleases : std::uint8_t { decide_again, follow_only };
+
 class Fold {
   public:
-    explicit Fold(std::string_view release) : release_(release) {}
+    Fold(std::string_view release, OtherReleases others) : release_(release), others_(others) {}
 
-    const Verdict& verdict() const { return verdict_; }
+    Resumed over(const Source& source) && {
+        begin(source.snapshot());
+        if (!verdict_.divergence)
+            verdict_.unreadable = source.for_each(
+                [this](EventSeq seq, std::string_view payload) { add(seq, payload); });
+        start_over();
+        return {std::move(verdict_), std::move(state_)};
+    }
 
+  private:
     void begin(const std::optional<Snapshot>& snapshot) {
         if (!snapshot) return;
         auto decoded = wire::decode_state(snapshot->bytes);
@@ -86,13 +98,6 @@ class Fold {
         if (record.taken_over.empty() || take_over(due, record.taken_over)) decide(due, record);
     }
 
-    // There are no more.
-    const Verdict& end() {
-        start_over();
-        return verdict_;
-    }
-
-  private:
     void name_writer(EventSeq at, std::string_view release) {
         if (verdict_.writers.empty() || verdict_.writers.back().release != release)
             verdict_.writers.push_back({at, std::string(release)});
@@ -141,7 +146,7 @@ class Fold {
             return;
         }
         const Decision& then = std::get<Decision>(decoded);
-        if (!verdict_.changed) {
+        if (others_ == OtherReleases::decide_again && !verdict_.changed) {
             Step now = step(state_, event);
             if (now.decision == then) {
                 state_ = std::move(now.next);
@@ -194,6 +199,7 @@ class Fold {
     };
 
     const std::string_view release_;
+    const OtherReleases others_;
     State state_;
     wire::Digests digests_;
     std::vector<Awaited> awaited_;  // by the journal, of the states in digests_
@@ -203,14 +209,11 @@ class Fold {
 }  // namespace
 
 Verdict replay(const Source& source, std::string_view release) {
-    Fold fold(release);
-    fold.begin(source.snapshot());
-    if (fold.verdict().divergence) return fold.verdict();
-    std::string unreadable = source.for_each(
-        [&fold](EventSeq seq, std::string_view payload) { fold.add(seq, payload); });
-    Verdict verdict = fold.end();
-    verdict.unreadable = std::move(unreadable);
-    return verdict;
+    return Fold(release, OtherReleases::decide_again).over(source).verdict;
+}
+
+Resumed resume(const Source& source, std::string_view release) {
+    return Fold(release, OtherReleases::follow_only).over(source);
 }
 
 std::string explain(const Verdict& verdict) {

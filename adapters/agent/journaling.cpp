@@ -1,81 +1,53 @@
 #include "adapters/agent/journaling.hpp"
 
+#include <optional>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "adapters/clock/clock.hpp"
-#include "core/step.hpp"
 #include "core/wire/decision.hpp"
 #include "core/wire/digest.hpp"
 #include "core/wire/entry.hpp"
 #include "core/wire/event.hpp"
 #include "core/wire/state.hpp"
+#include "replay/resume.hpp"
 
 namespace quorate::agent {
 namespace {
 
 constexpr Span deletion_takes = seconds(1);
 
-struct Folded {
-    State state;
-    std::string written_by;    // the release of the last record; empty: not known
-    std::string disagreement;  // empty: every record agrees
+// The records after the newest snapshot.
+class JournalEnd final : public replay::Source {
+  public:
+    JournalEnd(const journal::Source& journal, std::optional<replay::Snapshot> newest)
+        : journal_(journal), newest_(std::move(newest)) {}
+
+    const std::optional<replay::Snapshot>& snapshot() const override { return newest_; }
+    std::string for_each(const Visit& visit) const override {
+        const EventSeq from{newest_ ? newest_->at.value + 1 : 1};
+        read = journal_.for_each(from, [&](EventSeq seq, std::string_view payload) {
+            visit(seq, payload);
+            return true;
+        });
+        return read ? "" : read.error().what;
+    }
+
+    mutable Result<void> read;  // a disk that fails is no reason to give up the journal
+
+  private:
+    const journal::Source& journal_;
+    std::optional<replay::Snapshot> newest_;
 };
 
-template <class T>
-std::string error_of(const std::variant<T, wire::WireError>& read) {
-    const auto* error = std::get_if<wire::WireError>(&read);
-    return error == nullptr ? std::string() : error->what;
-}
-
-// Replayed records of `release` must give the decision and state that they hold. Decisions of
-// another release are accepted as they are: its rules may differ.
-std::string fold_one(Folded& folded, const std::string& release, std::string_view payload) {
-    const auto entry = wire::view_entry(payload);
-    if (auto error = error_of(entry); !error.empty()) return "cannot be read: " + error;
-    const auto& record = std::get<wire::JournalEntryView>(entry);
-    if (!record.release.empty()) folded.written_by = record.release;
-    if (!record.taken_over.empty()) {
-        auto state = wire::decode_state(record.taken_over);
-        if (auto error = error_of(state); !error.empty()) return "cannot be read: " + error;
-        folded.state = std::get<State>(std::move(state));
-    }
-    const auto event = wire::decode_event(record.event);
-    if (auto error = error_of(event); !error.empty()) return "cannot be read: " + error;
-    if (folded.written_by != release) {
-        const auto decision = wire::decode_decision(record.decision);
-        if (auto error = error_of(decision); !error.empty()) return "cannot be read: " + error;
-        follow(folded.state, std::get<Event>(event), std::get<Decision>(decision));
-        return {};
-    }
-    const Decision decision = advance(folded.state, std::get<Event>(event));
-    if (wire::encode(decision) != record.decision) return "produces a different decision on replay";
-    if (wire::digest(folded.state) != record.digest) return "produces a different state on replay";
-    return {};
-}
-
-Result<Folded> fold_journal(const journal::Source& source, const std::string& release) {
-    auto latest = source.latest();
-    if (!latest) return tl::unexpected(latest.error());
-    Folded folded;
-    EventSeq from{1};
-    if (*latest) {
-        auto state = wire::decode_state((*latest)->bytes);
-        if (const auto* error = std::get_if<wire::WireError>(&state)) {
-            folded.disagreement = "the snapshot cannot be read: " + error->what;
-            return folded;
-        }
-        folded.state = std::get<State>(std::move(state));
-        from = EventSeq{(*latest)->at.value + 1};
-    }
-    auto read = source.for_each(from, [&](EventSeq seq, std::string_view payload) {
-        const std::string why = fold_one(folded, release, payload);
-        if (!why.empty()) folded.disagreement = "record " + std::to_string(seq.value) + " " + why;
-        return why.empty();
-    });
-    if (!read) return tl::unexpected(read.error());
-    return folded;
+Result<replay::Resumed> resume_journal(const journal::Source& journal, const std::string& release) {
+    auto latest = QUORATE_TRY(journal.latest());
+    std::optional<replay::Snapshot> newest;
+    if (latest) newest = {latest->at, std::move(latest->bytes)};
+    const JournalEnd end(journal, std::move(newest));
+    replay::Resumed resumed = replay::resume(end, release);
+    if (!resumed.verdict.divergence) QUORATE_TRY(end.read);
+    return resumed;
 }
 
 }  // namespace
@@ -90,22 +62,24 @@ Result<Journaling::Opened> Journaling::open(const std::filesystem::path& path,
         result.note = "the journal had a problem (" +
                       std::string(journal::name_of(opened->condition)) + "): " + opened->what +
                       (opened->set_aside.empty() ? "" : "; it is kept as " + opened->set_aside);
-    auto folded = fold_journal(*opened->journal, release);
-    if (!folded) return tl::unexpected(folded.error());
-    if (!folded->disagreement.empty()) {
+    replay::Resumed resumed = QUORATE_TRY(resume_journal(*opened->journal, release));
+    if (const auto& divergence = resumed.verdict.divergence) {
         opened->journal.reset();
         const auto aside = journal::set_aside(path, "other-decisions", now);
         if (!aside) return tl::unexpected(aside.error());
         opened = journal::open({path, max, owner}, now);
         if (!opened) return tl::unexpected(opened.error());
-        result.note = "the journal cannot be continued (" + folded->disagreement +
+        result.note = "the journal cannot be continued (event " +
+                      std::to_string(divergence->at.value) + ": " + divergence->what +
                       "); it is kept as " + std::filesystem::path(*aside).filename().string();
-        folded = Folded{};
+        resumed = {};
     }
     result.journal.reset(new Journaling(std::move(opened->journal), max, release));
-    if (folded->state.seq != EventSeq{} && folded->written_by != release)
-        result.journal->taken_over_ = wire::encode(folded->state);
-    result.state = std::move(folded->state);
+    const auto& writers = resumed.verdict.writers;
+    const bool is_own = (writers.empty() ? "" : writers.back().release) == release;
+    if (resumed.state.seq != EventSeq{} && !is_own)
+        result.journal->taken_over_ = wire::encode(resumed.state);
+    result.state = std::move(resumed.state);
     return result;
 }
 

@@ -4,5 +4,5 @@ adapters_agent = static_library('adapters_agent',
   'service.cpp', 'side_program.cpp', 'store_feed.cpp', 'etcd_start.cpp',
   'stop_request.cpp',
   include_directories: root,
-  link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_status],
+  link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_status, replay_lib],
   dependencies: [boost, json, threads], override_options: light + together)

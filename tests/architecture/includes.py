@@ -60,7 +60,7 @@ ARROWS = {
 # Prefixes: every folder below sees these, and the first prefix that fits counts. adapters and sim do not see each
 # other, and the program that runs clusters does not see the simulator.
 WIDE = [
-    ("adapters/agent", ("core", "adapters")),
+    ("adapters/agent", ("core", "adapters", "replay")),
     ("sim", ("core", "sim")),
     ("tools/quorate", ("core", "adapters", "replay", "incident", "tools/cli", "tools/quorate")),
     ("tools", ("core", "adapters", "sim", "replay", "incident", "tools")),

@@ -115,7 +115,7 @@ TEST_F(Upgrade, ADifferenceWithinOneReleaseIsStillDamage) {
     open("0.3.0 c");
     EXPECT_EQ(note_, "") << "another release may have decided so";
     open("0.2.0 b");
-    EXPECT_NE(note_.find("produces a different decision on replay"), std::string::npos) << note_;
+    EXPECT_NE(note_.find("the decision differs"), std::string::npos) << note_;
     EXPECT_NE(note_.find(".set-aside-20261211T"), std::string::npos) << note_;
     EXPECT_EQ(set_aside(), 1U);
     EXPECT_EQ(state_, State{});
@@ -136,7 +136,7 @@ TEST_F(Upgrade, AfterASnapshotTheReleaseIsNamedAgain) {
     forgets_ = true;
     live();
     open("0.2.0 b");
-    EXPECT_NE(note_.find("produces a different decision on replay"), std::string::npos) << note_;
+    EXPECT_NE(note_.find("the decision differs"), std::string::npos) << note_;
 }
 
 }  // namespace
