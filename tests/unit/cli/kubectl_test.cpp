@@ -138,10 +138,10 @@ TEST(KubectlYaml, IsReadAsTheJsonItWasMadeOf) {
     EXPECT_EQ(as_yaml(json),
               "a: \"true\"\n"
               "b:\n"
-              "- 1\n"
-              "- c: null\n"
-              "  d:\n"
-              "  - \"x\"\n"
+              "  - 1\n"
+              "  - c: null\n"
+              "    d:\n"
+              "      - \"x\"\n"
               "e: {}\n"
               "f: []\n");
 }

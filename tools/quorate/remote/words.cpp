@@ -1,6 +1,8 @@
 #include "tools/quorate/remote/words.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
+#include <yaml-cpp/emitter.h>
+
 #include <array>
 #include <charconv>
 #include <ctime>
@@ -105,39 +107,25 @@ std::string waiting_in(const Json& statuses) {
     return "";
 }
 
-void emit(const Json& json, std::size_t indent, std::string& text);
-
-// A scalar of JSON is one of YAML; strings that could be read as something else stay quoted.
-void emit_value(const Json& json, std::size_t indent, std::string& text) {
-    const bool nested = (json.is_object() || json.is_array()) && !json.empty();
-    if (!nested) {
-        text += " " + json_line(json) + "\n";
-        return;
-    }
-    text += "\n";
-    emit(json, indent, text);
-}
-
-void emit(const Json& json, std::size_t indent, std::string& text) {
-    const std::string margin(indent, ' ');
+// Every string is quoted, so that no reader takes one for a number, a date or a truth value.
+void emit(YAML::Emitter& out, const Json& json) {
+    if (json.is_structured() && json.empty()) out << YAML::Flow;
     if (json.is_object()) {
-        for (const auto& [key, value] : json.items()) {
-            text += margin + key + ":";
-            emit_value(value, value.is_array() ? indent : indent + 2, text);
-        }
-        return;
-    }
-    for (const Json& value : json) {
-        std::string item;
-        const bool nested = (value.is_object() || value.is_array()) && !value.empty();
-        if (!nested) {
-            text += margin + "-";
-            emit_value(value, indent, text);
-            continue;
-        }
-        emit(value, indent + 2, item);
-        item.replace(indent, 1, "-");
-        text += item;
+        out << YAML::BeginMap;
+        for (const auto& [key, value] : json.items())
+            emit(out << key, value);
+        out << YAML::EndMap;
+    } else if (json.is_array()) {
+        out << YAML::BeginSeq;
+        for (const Json& value : json)
+            emit(out, value);
+        out << YAML::EndSeq;
+    } else if (json.is_string()) {
+        out << YAML::DoubleQuoted << json.get<std::string>();
+    } else if (json.is_null()) {
+        out << YAML::LowerNull << YAML::Null;
+    } else {
+        out << json_line(json);
     }
 }
 
@@ -238,12 +226,9 @@ std::optional<std::int64_t> seconds_in(const std::string& time) {
 }
 
 std::string as_yaml(const Json& json) {
-    std::string text;
-    if ((json.is_object() || json.is_array()) && !json.empty())
-        emit(json, 0, text);
-    else
-        text = json_line(json) + "\n";
-    return text;
+    YAML::Emitter out;
+    emit(out, json);
+    return std::string(out.c_str()) + "\n";
 }
 
 }  // namespace quorate::cli::kubectl
