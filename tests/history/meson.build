@@ -2,7 +2,7 @@
 # alone: a round demands that no request fails, and other tests could starve its members.
 history = find_program('run')
 test('history', history,
-  args: ['-seed', '1', '-plan', 'kill-etcd@leader,partition@leader,restore'],
+  args: ['-seed', '1', '-plan', 'kill-agents,set,partition@leader,restore'],
   env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
   suite: 'history', is_parallel: false, timeout: 300)
 test('history-long', history,
