@@ -83,7 +83,10 @@ struct Words {
 struct Seen {
     std::string operator()(const AgentStarted& seen) const {
         return "the agent of replica " + ordinal_text(seen.settings.self) +
-               " started; its etcd version is " + to_text(seen.settings.etcd_version);
+               " started; its etcd version is " + to_text(seen.settings.etcd_version) +
+               (seen.running
+                    ? "; etcd is already running as process " + std::to_string(seen.running->pid)
+                    : "");
     }
     std::string operator()(const DesiredSeen& seen) const {
         return std::to_string(seen.desired.replicas) + " replicas are desired";
@@ -109,10 +112,12 @@ struct Seen {
         return "the local etcd lists " + std::to_string(seen.list.members.size()) + " members";
     }
     std::string operator()(const EtcdExited& seen) const {
-        const std::string how = seen.exit.signal != 0
-                                    ? "signal " + std::to_string(seen.exit.signal)
-                                    : "status " + std::to_string(seen.exit.status);
-        return "etcd exited with " + how +
+        // The status of an adopted etcd is not known.
+        const std::string how =
+            seen.exit.signal != 0  ? " with signal " + std::to_string(seen.exit.signal)
+            : seen.exit.status < 0 ? ""
+                                   : " with status " + std::to_string(seen.exit.status);
+        return "etcd exited" + how +
                (seen.exit.last_line.empty() ? "" : ": " + seen.exit.last_line);
     }
     std::string operator()(const LeaseLost& seen) const {

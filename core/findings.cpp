@@ -8,6 +8,7 @@
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/parked.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
@@ -208,7 +209,8 @@ std::optional<Finding> of_own_replica(const State& state) {
     if (departing(facts))
         return work(self, {}, "the replica is being scaled down",
                     "removes the member and stops etcd");
-    if (!facts.etcd_running && (!facts.record_known || !facts.desired || facts.record_unwritten))
+    if ((!facts.etcd_running || adoption_of(state) == Adoption::wait) &&
+        (!facts.record_known || !facts.desired || facts.record_unwritten))
         return Finding{Topic::replica,
                        self,
                        quiet_since(facts, self),

@@ -23,6 +23,7 @@ core_rules = static_library('core_rules',
   'rules/authentication.cpp',
   'rules/backup_results.cpp',
   'rules/salvage_ranking.cpp', 'rules/operations.cpp',
+  'rules/adoption.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 

@@ -246,7 +246,8 @@ std::vector<Ordinal> ordinals_of_interest(const Facts& facts) {
         // longer desired.
         const bool member = entry != nullptr &&
                             (entry->member_id.value != 0 || entry->claim == VolumeClaim::holding);
-        if (i < desired || member || listed[i]) ordinals.push_back(Ordinal{i});
+        const bool runs_here = facts.found_etcd && Ordinal{i} == facts.settings.self;
+        if (i < desired || member || listed[i] || runs_here) ordinals.push_back(Ordinal{i});
     }
     return ordinals;
 }

@@ -30,7 +30,15 @@ void begin_life(State& state, const AgentStarted& started) {
     // The memory of other agents stays known, whichever of them runs now.
     fresh.facts.peers = std::move(state.facts.peers);
     fresh.facts.record_before = newest_record(state.facts);
+    fresh.facts.found_etcd = started.running;
+    fresh.facts.etcd_running = started.running.has_value();
+    fresh.facts.etcd_pid = started.running ? started.running->pid : 0;
     state = std::move(fresh);
+}
+
+// The report of the volume is needed to judge an etcd that was found running.
+bool awaits_adoption(const State& state) {
+    return state.facts.found_etcd && state.replica.phase != ReplicaPhase::serving;
 }
 
 void note_service(State& state) {
@@ -40,7 +48,8 @@ void note_service(State& state) {
         // How far the log of a running etcd reaches is only certain while no member can commit
         // (S7). Kept until the next loss of quorum, it would hide the writes that were acknowledged
         // in between.
-        if (facts.etcd_running && facts.disk && facts.disk->in_use) facts.disk.reset();
+        if (facts.etcd_running && facts.disk && facts.disk->in_use && !awaits_adoption(state))
+            facts.disk.reset();
     } else if (!facts.none_serves_since) {
         facts.none_serves_since = state.now;
     }
@@ -88,6 +97,18 @@ void note_behind(State& state, const std::optional<ClusterRecord>& there) {
     facts.record_older = facts.record ? std::nullopt : there;
 }
 
+// The copy on a volume is from before its start was confirmed. An etcd that runs on the volume
+// proves that the confirmation was written.
+ClusterRecord copy_on(const VolumeIdentity& volume, const Facts& facts) {
+    ClusterRecord copy = *volume.record;
+    ReplicaEntry* entry = copy.replicas.find(volume.ordinal);
+    if (!facts.found_etcd || entry == nullptr || entry->nonce_next != volume.nonce) return copy;
+    entry->nonce = std::exchange(entry->nonce_next, Nonce{});
+    entry->high_water_final = false;
+    ++copy.revision.value;
+    return copy;
+}
+
 // Uses the record that earlier lives of this agent, or the last start on this volume, have left. It
 // counts only if the volume belongs to the same cluster: a journal may be left from another one.
 void vouch_for_record(State& state) {
@@ -98,9 +119,11 @@ void vouch_for_record(State& state) {
     // The copy on a volume without data does not count: it may be from before the first start, and
     // what ran since is lost.
     const bool copied = volume.record && facts.disk->shape != DiskShape::empty;
-    if (copied &&
-        (!before || before->lineage != volume.lineage || goes_back(*volume.record, before)))
-        before = volume.record;
+    if (copied) {
+        ClusterRecord copy = copy_on(volume, facts);
+        if (!before || before->lineage != volume.lineage || goes_back(copy, before))
+            before = std::move(copy);
+    }
     const bool ours = before && before->lineage == volume.lineage;
     if (!ours || !facts.record_known || !facts.record_unreadable.empty()) return;
     if (goes_back(*before, facts.record)) {
@@ -263,6 +286,7 @@ void fold_exit(State& state, const EtcdExited& seen) {
     facts.etcd_running = false;
     facts.list_current = false;  // this replica's etcd no longer reports changes
     facts.etcd_pid = 0;
+    facts.found_etcd.reset();
     facts.last_exit = seen.exit;
     facts.exited_at = state.now;
     ++facts.exits;
@@ -343,7 +367,8 @@ struct FoldResult {
     void operator()(const Nothing&) const {}
     void operator()(const DiskReport& report) const {
         if (done) state.facts.reach = reach_of(report);
-        if (done && !state.facts.etcd_running) state.facts.disk = report;
+        if (done && (!state.facts.etcd_running || awaits_adoption(state)))
+            state.facts.disk = report;
         // A running etcd's volume is read only while quorum is lost. Once a member serves again,
         // the report is outdated (S7).
         if (done && state.facts.etcd_running && report.in_use && !some_member_serves(state.facts))

@@ -42,7 +42,8 @@ const ClusterRecord* known_newer(const Facts& facts) {
 }
 
 bool has_looked(const Facts& facts) {
-    return facts.record_known && (facts.disk || facts.etcd_running || facts.record);
+    const bool has_started_etcd = facts.etcd_running && !facts.found_etcd;
+    return facts.record_known && (facts.disk || has_started_etcd || facts.record);
 }
 
 }  // namespace

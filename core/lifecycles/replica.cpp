@@ -7,7 +7,9 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/looking.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/volume_table.hpp"
 
@@ -46,6 +48,14 @@ bool rebuild_is_ordered(const State& state) {
 bool another_is_rebuilt_from(const State& state) {
     return rebuild_is_ordered(state) &&
            state.facts.record->rebuild->survivor != state.facts.settings.self;
+}
+
+// While examining, with an etcd that an earlier life of this agent has started.
+
+bool found_etcd_is_own(const State& state) { return adoption_of(state) == Adoption::adopt; }
+bool found_etcd_is_unconfirmed(const State& state) {
+    return adoption_of(state) == Adoption::examine && !in_flight<ExamineDisk>(state) &&
+           retry_is_due(state) && state.now >= may_examine_at(state);
 }
 
 // While gathering.
@@ -324,7 +334,11 @@ constexpr Rule<ReplicaState, View> found(ReplicaPhase then) {
 
 // clang-format off
 constexpr Rule<ReplicaState, View> rules[] = {
-    // While examining, the volume table (core/rules/volume_table.cpp) decides. Its row, or the version gate
+    // id  while               when                           do                   then                because
+    {J03,  examining,          found_etcd_is_own,             serve,               serving,            "etcd is already running, on the volume that the record confirms; adopts it"},
+    {J04,  examining,          found_etcd_is_unconfirmed,     examine,             examining,          "etcd is already running, but the record does not confirm its volume; reads the volume's copy of the record"},
+
+    // Otherwise the volume table (core/rules/volume_table.cpp) decides. Its row, or the version gate
     // that refuses a start (core/rules/version_gate.cpp), gives the id and the reason.
     found<VolumeVerdict::examine,          examine>(examining),
     found<VolumeVerdict::put_record_back,  put_record_back>(examining),

@@ -98,7 +98,7 @@ void Episodes::refresh_processes() {
         if (pace[o] != agent.pace()) agent.set_pace(pace[o]);
         const bool left_over = is_active(Fault::leftover, o);
         if (left_over && !left_over_[o]) agent.leave_etcd();
-        if (!left_over && left_over_[o] && !agent.alive()) world_.cluster.end(o, ExitClass::killed);
+        agent.keep_from_starting(left_over);
         left_over_[o] = left_over;
         refresh_binary(o, wrong[o]);
     }
@@ -123,7 +123,7 @@ std::string Episodes::still_suffers(std::uint8_t o) const {
     if (world_.agents[o]->pace() != Agent::usual_pace)
         return "still has a clock that runs fast or slow";
     if (world_.agents[o]->posts_twice()) return "still gets every event twice";
-    if (left_over_[o]) return "still has a leftover etcd process";
+    if (left_over_[o]) return "still has an agent that cannot start";
     return wrong_[o] != 0 ? "still has the wrong etcd binary" : "";
 }
 

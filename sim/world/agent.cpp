@@ -58,10 +58,9 @@ Settings Agent::settings() const {
     return settings;
 }
 
-// The journal is on the volume, and an etcd that an earlier agent left running must have ended
-// first [adapters/agent/agent.cpp run_agent].
+// The journal is on the volume [adapters/agent/agent.cpp run_agent].
 bool Agent::may_open() const {
-    if (world_.cluster.process(self_).life == Life::down) return takes_records();
+    if (!kept_from_starting_) return takes_records();
     world_.faults.felt(Fault::leftover);
     return false;
 }
@@ -115,6 +114,8 @@ void Agent::start() {
     started.entropy = world_.kernel.streams.draw(self_, Purpose::identity);
     started.fresh_lineage =
         Lineage{"lineage-" + std::to_string(world_.kernel.streams.draw(self_, Purpose::identity))};
+    if (world_.cluster.process(self_).life != Life::down)
+        started.running = RunningEtcd{static_cast<std::int32_t>(life_ * 100), volume.identity};
     post(std::move(started));
     report_health(std::exchange(is_healthy_, true));
     Happening next;
@@ -128,6 +129,8 @@ void Agent::start() {
 }
 
 void Agent::leave_etcd() {
+    if (!alive_) return;
+    world_.faults.felt(Fault::leftover);
     alive_ = false;
     ++life_;
     world_.agent_ended(self_);

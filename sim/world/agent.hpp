@@ -84,7 +84,8 @@ class Agent final : private PartOfWorld,
 
     void start();
     void die();         // ends at once, with its etcd
-    void leave_etcd();  // ends at once; its etcd runs on
+    void leave_etcd();  // ends at once; its etcd runs on, and the next life finds it
+    void keep_from_starting(bool kept) { kept_from_starting_ = kept; }
     // Posts every observation twice that a watch, a probe or a peer can repeat.
     void post_twice(bool twice) { twice_ = twice; }
     bool posts_twice() const { return twice_; }
@@ -231,6 +232,7 @@ class Agent final : private PartOfWorld,
     OperationId generation_;  // that this life has started with
     GenerationFlaw flaw_ = GenerationFlaw::none;
     bool is_healthy_ = true;
+    bool kept_from_starting_ = false;
     VolumeJournal journal_;
     OwnEngine engine_;
     std::deque<Observation> inbox_;

@@ -82,7 +82,9 @@ std::string World::unfinished_operation() const {
 // False: the agent crashes before it has done anything.
 bool Agent::load_generation() {
     const auto& record = world_.store.record;
-    generation_ = record ? generation_to_start(*record, Ordinal{self_}) : OperationId{};
+    // An etcd that has outlived its agent keeps its generation [adapters/agent/etcd_start.hpp].
+    if (world_.cluster.process(self_).life == Life::down)
+        generation_ = record ? generation_to_start(*record, Ordinal{self_}) : OperationId{};
     Generation* generation = world_.generations.find(generation_);
     flaw_ = generation == nullptr ? GenerationFlaw::none : generation->flaw;
     if (flaw_ == GenerationFlaw::agent_crashes && ++generation->crashes > 3)

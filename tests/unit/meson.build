@@ -18,6 +18,7 @@ test('core', executable('core_test',
   'core_backup_choice_test.cpp', 'core_backup_health_test.cpp',
   'core_restore_order_test.cpp',
   'core_partial_restore_test.cpp',
+  'core_adoption_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_operations', executable('core_operations_test', 'core_operations_test.cpp',

@@ -1,0 +1,34 @@
+#include "core/rules/adoption.hpp"
+
+#include "core/facts/evidence.hpp"
+#include "core/rules/intent.hpp"
+
+namespace quorate {
+namespace {
+
+// The last start that the record confirms for this replica is the one that stamped this volume.
+bool record_confirms(const Facts& facts, const VolumeIdentity& volume) {
+    const ReplicaEntry* entry = own_entry(facts);
+    return entry != nullptr && volume.lineage == facts.record->lineage &&
+           volume.epoch == facts.record->epoch && volume.ordinal == facts.settings.self &&
+           volume.nonce.value != 0 && volume.nonce == entry->nonce;
+}
+
+}  // namespace
+
+Adoption adoption_of(const State& state) {
+    const Facts& facts = state.facts;
+    if (!facts.found_etcd || etcd_is_adopted(state) || state.process.phase != ProcessPhase::stopped)
+        return Adoption::none;
+    const auto& volume = facts.found_etcd->identity;
+    if (!volume) return Adoption::stop;
+    const bool can_judge = facts.desired && facts.record_known && facts.record_unreadable.empty() &&
+                           facts.halted_because.empty();
+    if (can_judge && record_confirms(facts, *volume)) return Adoption::adopt;
+    // As in wants_etcd(): a voter that is to be removed keeps running until then.
+    if (facts.stop_requested && !facts.desired_unread && !departing(facts)) return Adoption::stop;
+    if (!can_judge) return Adoption::wait;
+    return facts.disk ? Adoption::stop : Adoption::examine;
+}
+
+}  // namespace quorate
