@@ -44,6 +44,7 @@
 #include "core/facts/memory.hpp"
 #include "core/invariants.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/intent.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/wire/digest.hpp"
 
@@ -107,6 +108,9 @@ class Agent {
                   [this](const char* why) { refused(why); },
                   [this](Ordinal peer, const std::string& address) {
                       if (config_.network.by_name) members_.came_from(peer, address);
+                  },
+                  [this](const std::string& member, std::function<void()> drained) {
+                      drain(member, std::move(drained));
                   }}),
           outbox_(loop_, config_, settings_, *store_, tasks_, members_, prober_,
                   {[this](Observation o) { post(std::move(o)); }, [this](Instant at) { wake(at); },
@@ -156,7 +160,9 @@ class Agent {
     int run() {
         // Posted first: what the store reports during the setup must come after this.
         former_start_ = engine_.state().facts.started_at;
-        post(AgentStarted{settings_, random_number(), random_uuid()});
+        const auto running = outbox_.find_running_etcd();
+        if (!running) return fail(running.error(), exit_failed);
+        post(AgentStarted{settings_, random_number(), random_uuid(), *running});
         if (auto watched = feed_.start(); !watched) return fail(watched.error(), exit_failed);
         if (auto served = serve_people(); !served) return fail(served.error(), exit_failed);
         stop_.listen();
@@ -362,6 +368,14 @@ class Agent {
         return own == all.end() ? MemberStatus{} : own->second;
     }
 
+    // Only a surplus replica gives up its clients, whatever another agent asks.
+    void drain(const std::string& member, std::function<void()> drained) {
+        const MemberStatus own = own_status();
+        if (!departing(engine_.state().facts) || member != hex(own.member_id)) return;
+        log_->line(log::Level::info, "this member is about to be removed; closes its client port");
+        outbox_.drain_etcd(std::move(drained));
+    }
+
     void without_control_plane(const std::function<void()>& then) {
         if (control_plane_)
             control_plane_->stop(then);
@@ -553,9 +567,6 @@ int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare
     if (!lock) return fail(lock.error(), exit_failed);
     auto log = paths.agent_log.empty() ? log::Log::to_stderr() : log::Log::open(paths.agent_log);
     if (!log) return fail(log.error(), exit_failed);
-    // Before anything on the volume is read: no other process may be writing to it.
-    if (auto ended = process::stop_leftover(paths.etcd_pid, config.policy.stop_grace); !ended)
-        return fail(ended.error(), exit_failed);
     auto opening = std::async(
         std::launch::async,
         [journal = paths.journal, max = Bytes{config.journal_bytes_max},

@@ -4,7 +4,7 @@
 #include <sstream>
 
 #include "adapters/base/files.hpp"
-#include "adapters/process/pid_file.hpp"
+#include "adapters/process/recorded_process.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -37,8 +37,7 @@ EtcdStart last_etcd_start(const Paths& paths) {
 }
 
 std::optional<OperationId> generation_of_running_etcd(const Paths& paths) {
-    const auto etcd = process::read_pid_file(paths.etcd_pid);
-    if (!etcd || process::identify(etcd->pid) != *etcd) return std::nullopt;
+    if (!process::running_process(paths.etcd_pid)) return std::nullopt;
     return last_etcd_start(paths).generation;
 }
 

@@ -36,6 +36,8 @@ class Members {
     // False: no address is known.
     bool turn(Ordinal ordinal);
 
+    const std::optional<etcd::Tls>& tls() const { return tls_; }  // for client ports
+
   private:
     struct Ways {
         std::string address;  // empty: none is known

@@ -3,6 +3,7 @@ adapters_agent = static_library('adapters_agent',
   'journaling.cpp', 'members.cpp', 'names.cpp', 'outbox.cpp', 'peers.cpp', 'prober.cpp',
   'service.cpp', 'side_program.cpp', 'store_feed.cpp', 'etcd_start.cpp',
   'stop_request.cpp',
+  'etcd_stop.cpp',
   include_directories: root,
   link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_status, replay_lib],
   dependencies: [boost, json, threads], override_options: light + together)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/agent/etcd_start.hpp"
+#include "adapters/agent/peers.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/clock/clock.hpp"
@@ -18,8 +19,6 @@ namespace quorate::agent {
 namespace {
 
 constexpr std::size_t store_threads = 2;
-constexpr int signal_terminate = 15;
-constexpr int signal_kill = 9;
 
 using Ended = std::variant<Done, Refused, Unknown>;
 
@@ -142,7 +141,7 @@ Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, 
       members_(members),
       prober_(prober),
       hooks_(std::move(hooks)),
-      kill_timer_(loop),
+      etcd_stop_(loop, config, members),
       renew_timer_(loop) {}
 
 Outbox::~Outbox() = default;
@@ -271,11 +270,15 @@ struct Outbox::Execute {
     }
     void operator()(const RemoveMember& body) const {
         under_lease(body.via, body.fence,
-                    [self = &box, assumed = box.hooks_.desired(), member = body.member_id,
-                     d = deadline](etcd::Client& client, CommandId id) {
+                    [self = &box, assumed = box.hooks_.desired(), body, d = deadline,
+                     drained = box.replica_to_drain(body)](etcd::Client& client, CommandId id) {
+                        if (drained && !self->others_are_desired(assumed)) {
+                            ask_to_drain(self->config_, *drained, body.member_id);
+                            if (!self->still_fenced(body.fence)) return without_lease(id);
+                        }
                         if (self->others_are_desired(assumed))
                             return not_as_assumed(id, other_number);
-                        return answered(id, client.remove(member, d));
+                        return answered(id, client.remove(body.member_id, d));
                     });
     }
     void operator()(const MoveLeader& body) const {
@@ -396,6 +399,26 @@ bool Outbox::others_are_desired(const std::optional<Desired>& assumed) const {
     return !now || *now != assumed;
 }
 
+Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {
+    const auto found = QUORATE_TRY(process::RecordedProcess::find(config_.paths.etcd_pid));
+    if (!found) return std::nullopt;
+    RunningEtcd running{found->pid(), QUORATE_TRY(disk::read_identity(volume_))};
+    // The volume may have been replaced under it. etcd keeps both files open, but replaces the db
+    // when it defragments or gets a snapshot.
+    const std::filesystem::path member = volume_.root / "etcd" / "member";
+    if (found->has_open(member / "wal") == false &&
+        found->has_open(member / "snap" / "db") == false)
+        running.identity.reset();
+    process::Spec spec;
+    spec.log = config_.paths.etcd_log;
+    spec.pid_file = config_.paths.etcd_pid;
+    etcd_ = QUORATE_TRY(process::Child::adopt(
+        loop_, *found, std::move(spec), [this](const ChildExit& exit) { etcd_exited(exit); }));
+    etcd_trusts_ = last_etcd_start(config_.paths).trusted_cas;
+    prober_.own_runs(true);
+    return running;
+}
+
 void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     // The core asks again if it missed the answer: etcd already runs.
     if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
@@ -411,11 +434,7 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     }
     spec.log = config_.paths.etcd_log;
     spec.pid_file = config_.paths.etcd_pid;
-    if (auto leftover = process::stop_leftover(spec.pid_file, settings_.policy.stop_grace);
-        !leftover) {
-        ended({command.id, outcome_of(leftover.error(), Refusal::precondition), Nothing{}});
-        return;
-    }
+    spec.outlives_agent = true;
     // Read before etcd reads it. If the file is replaced in between, the former CA is noted,
     // and etcd is restarted once more than necessary.
     auto trusted = trusted_cas_of(config_);
@@ -436,14 +455,13 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
 }
 
 void Outbox::etcd_exited(const ChildExit& exit) {
-    kill_timer_.cancel();
+    ChildExit seen = etcd_stop_.exited(exit);
     etcd_ready_.reset();
     etcd_.reset();
     etcd_trusts_.clear();
     prober_.own_runs(false);
     // The core forgets the answers of this etcd, so an equal answer of the next one is posted.
     prober_.forget(config_.self);
-    ChildExit seen = exit;
     // etcd names neither the file nor the process.
     if (seen.last_line.find("already locked") != std::string::npos)
         if (const std::string by = locked_by(volume_); !by.empty()) seen.last_line += "; " + by;
@@ -453,19 +471,26 @@ void Outbox::etcd_exited(const ChildExit& exit) {
 void Outbox::stop_etcd(const Command& command, const StopEtcd& stop) {
     // The core repeats the command when it takes long. One waiting stop is enough.
     if (etcd_ && !std::exchange(stop_waits_, true))
-        hooks_.before_etcd_stops([this, pid = etcd_->pid(), grace = stop.grace] {
+        hooks_.before_etcd_stops([this, pid = etcd_->pid(), stop] {
             stop_waits_ = false;
             // This etcd may have ended meanwhile, and another one may run.
-            if (etcd_pid() == pid) end_etcd(grace);
+            if (etcd_pid() == pid) etcd_stop_.begin(*etcd_, stop);
         });
     ended({command.id, Done{}, Nothing{}});
 }
 
-void Outbox::end_etcd(Span grace) {
-    static_cast<void>(etcd_->signal(signal_terminate).has_value());
-    kill_timer_.set(grace, [this] {
-        if (etcd_) static_cast<void>(etcd_->signal(signal_kill).has_value());
-    });
+// A member that a scale-down removes fails the requests that it has at that moment.
+std::optional<Ordinal> Outbox::replica_to_drain(const RemoveMember& remove) const {
+    const std::optional<Desired> desired = hooks_.desired();
+    for (const auto& [ordinal, status] : prober_.latest())
+        if (status.member_id == remove.member_id && status.serves && desired &&
+            ordinal >= desired->replicas && Ordinal{ordinal} != remove.via)
+            return Ordinal{ordinal};
+    return std::nullopt;
+}
+
+void Outbox::drain_etcd(std::function<void()> drained) {
+    if (etcd_) etcd_stop_.drain(*etcd_, std::move(drained));
 }
 
 void Outbox::acquired(const Command& command, const AcquireLease& acquire) {
@@ -513,7 +538,7 @@ void Outbox::abandon_etcd() {
     store_tasks_.stop();
     volume_tasks_.stop();
     renew_timer_.cancel();
-    kill_timer_.cancel();
+    etcd_stop_.abandon();
     etcd_.reset();
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "adapters/agent/agent.hpp"
+#include "adapters/agent/etcd_stop.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/prober.hpp"
 #include "adapters/base/loop.hpp"
@@ -45,6 +46,13 @@ class Outbox final : public OutboxPort {
 
     void release(std::span<const Command> commands) override;
 
+    // Supervises the etcd that an earlier agent has left running; the core decides whether it
+    // stays. nullopt: there is none. Call it once, before any command.
+    Result<std::optional<RunningEtcd>> find_running_etcd();
+
+    // The first half of another agent's RemoveMember (EtcdStop::drain).
+    void drain_etcd(std::function<void()> drained);
+
     std::int32_t etcd_pid() const;
     // Fingerprints of the authorities that the running etcd trusts: it reads ca.crt once, when it
     // starts [v3.5.35 client/pkg/transport/listener.go, ServerConfig and ClientConfig]. Empty: etcd
@@ -52,7 +60,7 @@ class Outbox final : public OutboxPort {
     const std::vector<std::string>& etcd_trusts() const { return etcd_trusts_; }
     FormerDataKeeper& former_data() { return former_data_; }
     const FormerDataKeeper& former_data() const { return former_data_; }
-    // The agent ends: asks etcd to stop, then kills it.
+    // The agent ends. An etcd that still runs is left to the next agent.
     void abandon_etcd();
 
   private:
@@ -65,7 +73,7 @@ class Outbox final : public OutboxPort {
     void ended(CommandEnded outcome);
     void start_etcd(const Command& command, const StartEtcd& start);
     void stop_etcd(const Command& command, const StopEtcd& stop);
-    void end_etcd(Span grace);
+    std::optional<Ordinal> replica_to_drain(const RemoveMember& remove) const;
     void etcd_exited(const ChildExit& exit);
     void acquired(const Command& command, const AcquireLease& acquire);
     void renew_later();
@@ -92,7 +100,7 @@ class Outbox final : public OutboxPort {
     std::vector<std::string> etcd_trusts_;
     std::unique_ptr<process::ReadySocket> etcd_ready_;
     bool stop_waits_ = false;  // for what must end before etcd
-    Timer kill_timer_;
+    EtcdStop etcd_stop_;
     Timer renew_timer_;
     Fence held_;
     Span ttl_;

@@ -1,6 +1,7 @@
 #include "adapters/agent/peers.hpp"
 
 #include <algorithm>
+#include <future>
 #include <utility>
 
 #include "adapters/clock/clock.hpp"
@@ -15,6 +16,7 @@ namespace {
 constexpr std::size_t exchange_threads = 4;
 constexpr Span exchange_deadline = seconds(1);
 
+constexpr Span drain_deadline = seconds(2);
 constexpr Span asking_period = milliseconds(200);
 constexpr Span warn_period = minutes(1);
 
@@ -55,6 +57,16 @@ Result<void> Peers::start(const Facts& facts) {
     handlers.doubted = [this](peer::Doubt why, const std::string& what) {
         loop_.post([this, why, what] { doubt(peer::name_of(why), what); });
     };
+    if (hooks_.drain)
+        handlers.drain = [this](std::string_view member) {
+            const auto drained = std::make_shared<std::promise<void>>();
+            const std::future<void> done = drained->get_future();
+            loop_.post([this, drained, id = std::string(member)] {
+                hooks_.drain(id, [drained] { drained->set_value(); });
+            });
+            return done.wait_for(std::chrono::microseconds(drain_deadline.us)) ==
+                   std::future_status::ready;
+        };
     auto server =
         peer::Server::start(config_.network.agent, files_of(config_), config_.self, handlers);
     if (!server) return tl::unexpected(server.error());
@@ -62,6 +74,12 @@ Result<void> Peers::start(const Facts& facts) {
     started_ = true;
     tick();
     return {};
+}
+
+void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member) {
+    peer::Client client(config.network.agents.at(replica.value), files_of(config), config.self,
+                        replica);
+    static_cast<void>(client.drain(member, drain_deadline).has_value());
 }
 
 void Peers::stop() {

@@ -47,6 +47,8 @@ class Peers {
         std::function<void(const char*)> refused = [](const char*) {};  // counted by reason
         // On the thread of peer::Server; see its Handlers.
         std::function<void(Ordinal, std::string)> came_from = [](Ordinal, std::string) {};
+        // Another agent asks to drain this member, given in hex. Calls back if that was done.
+        std::function<void(const std::string& member, std::function<void()> drained)> drain = {};
     };
 
     // `boot`: a random number, new at each start of the agent.
@@ -113,5 +115,9 @@ class Peers {
     Tasks tasks_;
     std::unique_ptr<peer::Server> server_;
 };
+
+// Asks the agent of `replica` to drain its member, and waits a moment until it has. Without an
+// answer the removal goes on all the same, and may fail a few requests. Any thread may call.
+void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member);
 
 }  // namespace quorate::agent

@@ -53,7 +53,7 @@ constexpr Key keys[] = {
     {"authority_ttl",        &Policy::authority_ttl,        milliseconds(100), "how long the membership lease lasts without renewal"},
     {"authority_stagger",    &Policy::authority_stagger,    none, "head start for the leader's agent when agents compete for the membership lease"},
     {"command_deadline",     &Policy::command_deadline,     milliseconds(100), "how long to wait for a command before its outcome counts as unknown"},
-    {"stop_grace",           &Policy::stop_grace,           none, "time between SIGTERM and SIGKILL for etcd"},
+    {"stop_grace",           &Policy::stop_grace,           none, "time between SIGTERM and SIGKILL for an etcd that has no clients left"},
     {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
     {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
     {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},

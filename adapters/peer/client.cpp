@@ -15,10 +15,10 @@ namespace {
 // The first letter opens a session, and the second one reports in it.
 constexpr int letters_at_most = 2;
 
-http::Request request_to(const Address& address) {
+http::Request request_to(const Address& address, std::string_view path) {
     const auto* socket = std::get_if<UnixSocket>(&address);
     const std::string host = socket != nullptr ? "localhost" : to_text(address);
-    http::Request request{"https://" + host + std::string(letters_path)};
+    http::Request request{"https://" + host + std::string(path)};
     request.method = "POST";
     if (socket != nullptr) request.socket = socket->path;
     return request;
@@ -59,8 +59,12 @@ struct Client::Wire {
     }
 
     Result<http::Response> send(const PeerReport& own, Span deadline) {
-        http::Request request = request_to(address);
-        request.body = to_wire({self, peer, own, session});
+        return post(letters_path, to_wire({self, peer, own, session}), deadline);
+    }
+
+    Result<http::Response> post(std::string_view path, std::string body, Span deadline) {
+        http::Request request = request_to(address, path);
+        request.body = std::move(body);
         request.secure = [this](ssl_ctx_st* context) { equip(context, *pem, judge); };
         why_not.reset();
         auto response = http.fetch(request, deadline);
@@ -104,6 +108,12 @@ struct Client::Wire {
 Client::Client(Address address, Files files, Ordinal self, Ordinal peer)
     : wire_(std::make_unique<Wire>(std::move(address), std::move(files), self, peer)) {}
 Client::~Client() = default;
+
+Result<void> Client::drain(MemberId member, Span deadline) {
+    QUORATE_TRY(wire_->look_at_files());
+    QUORATE_TRY(wire_->post(drain_path, hex(member), deadline));
+    return {};
+}
 
 Result<PeerReport> Client::exchange(const PeerReport& own, Span deadline) {
     const Instant until = clock::since_boot() + deadline;

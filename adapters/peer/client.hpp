@@ -25,6 +25,10 @@ class Client {
     // its cluster yet. Unknown: the report may have arrived, and there was no answer.
     Result<PeerReport> exchange(const PeerReport& own, Span deadline);
 
+    // Asks the other agent to send the clients of its member elsewhere, because that member is
+    // about to be removed by a scale-down. Returns when their requests have ended.
+    Result<void> drain(MemberId member, Span deadline);
+
   private:
     struct Wire;
     std::unique_ptr<Wire> wire_;

@@ -62,6 +62,9 @@ struct Server::Running {
     }
 
     http::Page answer(const http::Call& call) {
+        if (call.path == drain_path)
+            return handlers.drain(call.body) ? http::Page{200, "drained"}
+                                             : http::Page{409, "the member was not drained"};
         const auto letter = call.path == letters_path ? from_wire(call.body) : std::nullopt;
         if (!letter) return {400, "the request is not an agent report"};
         // In this order: the answer contains only what was known before this report.

@@ -29,6 +29,8 @@ struct Handlers {
     std::function<void(Ordinal from, std::string address)> came_from = [](Ordinal, std::string) {};
     // `what`: one line, with the cause and the next step.
     std::function<void(Doubt doubt, std::string what)> doubted = [](Doubt, const std::string&) {};
+    // Client::drain(). `member` is as the other agent sent it. True: the member has no clients now.
+    std::function<bool(std::string_view member)> drain = [](std::string_view) { return false; };
 };
 
 class Server {

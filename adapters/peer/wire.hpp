@@ -20,6 +20,8 @@ inline constexpr std::size_t letter_size_max = 64 << 10;
 
 // The path that letters are sent to.
 inline constexpr std::string_view letters_path = "/report";
+// Asks an agent to drain its member, which is about to be removed. The body is hex(member id).
+inline constexpr std::string_view drain_path = "/drain";
 
 std::string to_wire(const SignedReport& letter);
 // nullopt: the bytes hold no report, or one with impossible values.

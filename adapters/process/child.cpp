@@ -1,9 +1,9 @@
 #include "adapters/process/child.hpp"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,6 +16,7 @@
 
 #include "adapters/process/classify.hpp"
 #include "adapters/process/open_files.hpp"
+#include "adapters/process/output_spool.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/tail.hpp"
 
@@ -24,6 +25,7 @@ namespace {
 
 constexpr std::size_t kReadSize = std::size_t{16} << 10;
 constexpr int kDrainMax = 64;  // reads after its end; a grandchild may hold the pipe and write more
+constexpr Span kSpoolPeriod = milliseconds(100);
 
 class Fd {
   public:
@@ -66,10 +68,6 @@ Result<Pipe> make_pipe() {
 
 Fd open_pidfd(pid_t pid) { return Fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))); }
 
-bool kill_by(const Fd& pidfd, int number) {
-    return ::syscall(SYS_pidfd_send_signal, pidfd.get(), number, nullptr, 0) == 0;
-}
-
 // For execve: pointers into strings that outlive the call.
 std::vector<char*> pointers(std::vector<std::string>& strings) {
     std::vector<char*> result;
@@ -87,7 +85,9 @@ struct Launch {
     int input;
     int output;   // less than 0: the agent's own
     int failure;  // gets the errno of a failure; closed by a successful exec
-    pid_t parent;
+    int gate;     // gets a byte when the child is recorded; closed without one if the parent ends
+    int parents_gate;
+    bool outlives_parent;
     rlimit open_files;
 };
 
@@ -98,9 +98,13 @@ struct Launch {
 
 // In the child, between fork and exec: only async-signal-safe calls, no allocation.
 [[noreturn]] void become(const Launch& launch) {
-    if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) report_and_exit(launch.failure, errno);
-    if (::getppid() != launch.parent) ::_exit(127);  // the parent ended before the line above
+    if (!launch.outlives_parent && ::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0)
+        report_and_exit(launch.failure, errno);
     ::setsid();
+    // No program runs that the next agent could not find.
+    ::close(launch.parents_gate);
+    char byte = 0;
+    if (::read(launch.gate, &byte, 1) != 1) ::_exit(127);
     for (int number = 1; number < NSIG; ++number)
         ::signal(number, SIG_DFL);
     sigset_t none;
@@ -154,8 +158,27 @@ struct Started {
     Fd output;
 };
 
-Result<Started> start(Spec& spec) {
-    auto output = spec.output == Output::kept ? make_pipe() : Result<Pipe>(Pipe{});
+Result<void> record(const Spec& spec, pid_t pid) {
+    if (spec.pid_file.empty()) return {};
+    const auto process = identify(pid);
+    if (!process) return refused("/proc does not list the child process", spec.program.string());
+    return write_pid_file(spec.pid_file, *process);
+}
+
+Result<Pipe> output_of(const Spec& spec, const std::optional<OutputSpool>& spool) {
+    if (!spool) return spec.output == Output::kept ? make_pipe() : Pipe{};
+    Fd file(spool->open_for_process());
+    if (!file) return cannot("create the file for the output", errno, spec.pid_file.parent_path());
+    return Pipe{Fd(), std::move(file)};
+}
+
+Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
+    auto output = output_of(spec, spool);
+    // A socket, because a write to a pipe raises SIGPIPE if the child was killed.
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return cannot("create a pipe", errno, "socketpair");
+    const Pipe gate{Fd(ends[0]), Fd(ends[1])};
     auto failure = make_pipe();
     const Fd input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
     if (!output) return tl::unexpected<Failure>(output.error());
@@ -166,13 +189,19 @@ Result<Started> start(Spec& spec) {
     names.insert(names.end(), spec.arguments.begin(), spec.arguments.end());
     const std::vector<char*> arguments = pointers(names);
     const std::vector<char*> environment = pointers(spec.environment);
-    const pid_t pid = fork_quietly(
-        Launch{spec.program.c_str(), arguments.data(), environment.data(), input.get(),
-               output->write.get(), failure->write.get(), ::getpid(), first_limit_of_open_files()});
+    const pid_t pid =
+        fork_quietly(Launch{spec.program.c_str(), arguments.data(), environment.data(), input.get(),
+                            output->write.get(), failure->write.get(), gate.read.get(),
+                            gate.write.get(), spec.outlives_agent, first_limit_of_open_files()});
     if (pid < 0) return cannot("fork", errno, spec.program.string());
     output->write.reset();
     failure->write.reset();
 
+    if (auto recorded = record(spec, pid); !recorded) {
+        kill_and_reap(pid);
+        return tl::unexpected(recorded.error());
+    }
+    ::send(gate.write.get(), "+", 1, MSG_NOSIGNAL);
     if (const int error = read_failure(failure->read); error != 0) {
         kill_and_reap(pid);
         return refused("cannot run: " + error_text(error), spec.program.string());
@@ -188,13 +217,6 @@ Result<Started> start(Spec& spec) {
     return Started{pid, std::move(pidfd), std::move(output->read)};
 }
 
-Result<void> record(const Spec& spec, pid_t pid) {
-    if (spec.pid_file.empty()) return {};
-    const auto process = identify(pid);
-    if (!process) return refused("/proc does not list the child process", spec.program.string());
-    return write_pid_file(spec.pid_file, *process);
-}
-
 }  // namespace
 
 struct Child::Running : std::enable_shared_from_this<Child::Running> {
@@ -203,7 +225,18 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
           log(spec.log, spec.log_max),
           watch(loop),
           output(loop),
-          on_exit(std::move(callback)) {}
+          spool_timer(loop),
+          on_exit(std::move(callback)) {
+        if (spec.outlives_agent) spool.emplace(pid_file);
+    }
+
+    void read_spool() {
+        spool->take([this](std::string_view bytes) { take(bytes); });
+    }
+    void follow_spool() {
+        read_spool();
+        spool_timer.set(kSpoolPeriod, [this] { follow_spool(); });
+    }
 
     void take(std::string_view bytes) {
         log.append(bytes);
@@ -239,13 +272,16 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     }
 
     bool has_ended() const {
+        if (adopted) return adopted->ends_within(Span{});
         siginfo_t info{};
         return ::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
                info.si_pid == pid;
     }
 
     // The child is the leader of its process group. Until it is reaped, its pid names the group.
-    void kill_group() const { ::kill(-pid, SIGKILL); }
+    void kill_group() const {
+        if (!adopted) ::kill(-pid, SIGKILL);
+    }
 
     // Reads what the child wrote just before its end.
     void drain() {
@@ -256,17 +292,24 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     // Waits by pid, which belongs to the child until this call. Asio made the pidfd non-blocking,
     // so a wait on that would return at once.
     Ending reap() {
+        alive = false;
+        if (adopted) return Ending{unknown_status, 0, asked_to_stop};
         siginfo_t info{};
         while (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED) < 0 && errno == EINTR) {
         }
-        alive = false;
         const bool exited = info.si_code == CLD_EXITED;
         return Ending{exited ? info.si_status : 0, exited ? 0 : info.si_status, asked_to_stop};
     }
 
-    void close() {
+    void stop_watching() {
+        alive = false;
         watch.close();
         output.close();
+        spool_timer.cancel();
+    }
+
+    void close() {
+        stop_watching();
         std::error_code gone;
         if (!pid_file.empty()) std::filesystem::remove(pid_file, gone);
     }
@@ -275,6 +318,7 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
         kill_group();
         const Ending ending = reap();
         if (output.is_open()) drain();
+        if (spool) read_spool();
         close();
         const OnExit callback = std::move(on_exit);
         if (callback) callback(classify(ending, tail.lines()));
@@ -294,28 +338,48 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     Tail tail;
     Descriptor watch;
     Descriptor output;
+    std::optional<OutputSpool> spool;  // instead of `output`, if the process outlives the agent
+    Timer spool_timer;
+    std::optional<RecordedProcess> adopted;
     std::array<char, kReadSize> buffer{};
     OnExit on_exit;
 };
 
 Result<std::unique_ptr<Child>> Child::spawn(Loop& loop, Spec spec, OnExit on_exit) {
     auto running = std::make_shared<Running>(loop, spec, std::move(on_exit));
-    auto started = start(spec);
-    if (!started) return tl::unexpected<Failure>(started.error());
+    // What the previous process wrote last must not explain the exit of this one.
+    if (running->spool)
+        running->spool->take([&](std::string_view old) { running->log.append(old); });
+    auto started = start(spec, running->spool);
+    if (!started) {
+        running->close();
+        return tl::unexpected<Failure>(started.error());
+    }
     running->pid = started->pid;
 
-    const auto recorded = record(spec, started->pid);
     int error = running->watch.open(started->pidfd.release());
     if (error == 0 && started->output) error = running->output.open(started->output.release());
-    if (!recorded || error != 0) {
+    if (error != 0) {
         kill_and_reap(started->pid);
-        running->alive = false;
         running->close();
-        if (!recorded) return tl::unexpected<Failure>(recorded.error());
-        return unavailable("cannot monitor the child process: " + error_text(error),
-                           spec.program.string());
+        return cannot("monitor the child process", error, spec.program.string());
     }
     if (running->output.is_open()) running->read_output();
+    if (running->spool) running->follow_spool();
+    running->wait_for_end();
+    return std::unique_ptr<Child>(new Child(std::move(running)));
+}
+
+Result<std::unique_ptr<Child>> Child::adopt(Loop& loop, RecordedProcess process, Spec spec,
+                                            OnExit on_exit) {
+    spec.outlives_agent = true;
+    auto running = std::make_shared<Running>(loop, spec, std::move(on_exit));
+    running->pid = process.pid();
+    const int pidfd = ::fcntl(process.pidfd(), F_DUPFD_CLOEXEC, 0);
+    if (const int error = pidfd < 0 ? errno : running->watch.open(pidfd); error != 0)
+        return cannot("monitor the running process", error, spec.pid_file.string());
+    running->adopted = std::move(process);
+    running->follow_spool();
     running->wait_for_end();
     return std::unique_ptr<Child>(new Child(std::move(running)));
 }
@@ -324,7 +388,10 @@ Child::Child(std::shared_ptr<Running> running) : running_(std::move(running)) {}
 
 Child::~Child() {
     running_->on_exit = nullptr;
-    if (running_->alive) running_->kill();
+    if (running_->spool)
+        running_->stop_watching();
+    else if (running_->alive)
+        running_->kill();
 }
 
 pid_t Child::pid() const { return running_->pid; }
@@ -336,50 +403,10 @@ std::vector<std::string> Child::last_lines() const { return running_->tail.lines
 Result<void> Child::signal(int number) {
     const std::string where = "process " + std::to_string(running_->pid);
     if (!running_->alive) return refused("has already exited", where);
-    if (::kill(running_->pid, number) != 0)
+    if (running_->adopted ? !running_->adopted->signal(number) : ::kill(running_->pid, number) != 0)
         return cannot("send signal " + std::to_string(number), errno, where);
     if (number == SIGTERM || number == SIGINT) running_->asked_to_stop = true;
     return {};
-}
-
-namespace {
-
-// A pidfd is readable once its process has ended.
-bool wait_until_gone(const Fd& pidfd, Span grace) {
-    const auto deadline = static_cast<int>(
-        std::clamp<std::int64_t>(grace.us / 1000, 0, std::int64_t{24} * 3600 * 1000));
-    pollfd watched{pidfd.get(), POLLIN, 0};
-    int ready = 0;
-    do {
-        ready = ::poll(&watched, 1, deadline);
-    } while (ready < 0 && errno == EINTR);
-    return ready > 0;
-}
-
-}  // namespace
-
-Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace) {
-    const auto recorded = read_pid_file(pid_file);
-    bool stopped = false;
-    if (recorded) {
-        // The pidfd comes first: after that, a pid that passes to another process is noticed.
-        const Fd pidfd = open_pidfd(recorded->pid);
-        const std::string where = "process " + std::to_string(recorded->pid);
-        if (!pidfd && errno != ESRCH) return cannot("inspect the leftover process", errno, where);
-        if (pidfd && identify(recorded->pid) == recorded) {
-            if (!kill_by(pidfd, SIGKILL) && errno != ESRCH)
-                return cannot("stop the leftover process", errno, where);
-            if (!wait_until_gone(pidfd, grace))
-                return unavailable(
-                    "the leftover process still exists after SIGKILL; it may be stuck in I/O",
-                    where);
-            stopped = true;
-        }
-    }
-    std::error_code error;
-    std::filesystem::remove(pid_file, error);
-    if (error) return unavailable("cannot remove: " + error.message(), pid_file.string());
-    return stopped;
 }
 
 }  // namespace quorate::process

@@ -1,15 +1,16 @@
-// Runs a child process (etcd, the control plane) that never outlives the agent and never gets its
-// Ctrl-C. Its exit is reported once, with its class.
+// Runs a child process (etcd, the control plane) that never gets the agent's Ctrl-C. Its exit is
+// reported once, with its class.
 //
-// - It ends with the agent: the kernel sends it SIGKILL when the *thread* that started it ends
-//   (PR_SET_PDEATHSIG). So call spawn from the main thread, which lives as long as the agent.
+// - Unless it is to outlive the agent, the kernel sends it SIGKILL when the *thread* that started
+//   it ends (PR_SET_PDEATHSIG). So call spawn from the main thread, which lives as long as the
+//   agent.
 // - It has its own session, /dev/null as input, exactly the given environment, no other open file
 //   of the agent, and the limit of open files that the agent was started with.
-// - Its output goes through a pipe into a log file and a short tail for classification, or to the
-//   agent's own output.
+// - Its output goes into a log file and a short tail for classification, or to the agent's own
+//   output.
 // - Processes that it started end with it, unless they left its process group.
-// - Its pid, start time and boot are recorded. So a later agent can end a process that an earlier
-//   one left behind, and never ends another process that got the same pid.
+// - Its pid, start time and boot are recorded before its program runs. So a later agent can adopt
+//   or end it (recorded_process.hpp), and never mistakes another process that got the same pid.
 //
 // Needs Linux 5.4 (pidfd). To be used only on the thread that runs the loop.
 #pragma once
@@ -25,6 +26,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/process/log_file.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/model/child.hpp"
@@ -41,6 +43,8 @@ struct Spec {
     std::filesystem::path pid_file;        // empty: not recorded
     Bytes log_max = kLogMax;
     Output output = Output::kept;  // inherited: there is no log and nothing to classify by
+    // It keeps running when the agent ends or the Child is destroyed. Needs a `pid_file`.
+    bool outlives_agent = false;
 };
 
 using OnExit = std::function<void(const ChildExit&)>;
@@ -51,9 +55,14 @@ class Child {
     // destroy the Child.
     static Result<std::unique_ptr<Child>> spawn(Loop& loop, Spec spec, OnExit on_exit);
 
+    // Supervises a process that an earlier agent spawned with this log and pid file to outlive it.
+    // Only a parent learns an exit status, so the class of the exit is read from the output alone.
+    static Result<std::unique_ptr<Child>> adopt(Loop& loop, RecordedProcess process, Spec spec,
+                                                OnExit on_exit);
+
     Child(const Child&) = delete;
     Child& operator=(const Child&) = delete;
-    ~Child();  // SIGKILL if it still runs, and waits until it is gone
+    ~Child();  // unless it outlives the agent: SIGKILL, and waits until it is gone
 
     pid_t pid() const;
     bool running() const;
@@ -68,9 +77,5 @@ class Child {
 
     std::shared_ptr<Running> running_;  // shared with the handlers that wait in the loop
 };
-
-// Ends the process that an earlier agent recorded in `pid_file`, if it is still that process, and
-// removes the file. True: there was one. Call it before anything touches the child's data.
-Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace);
 
 }  // namespace quorate::process

@@ -115,13 +115,21 @@ struct Match {
     std::string line;
 };
 
+bool is_fatal(const std::string& line) {
+    return contains(line, R"("level":"fatal")") || contains(line, R"("level":"panic")") ||
+           contains(line, " C | ") || line.starts_with("panic: ") ||
+           line.starts_with("fatal error: ");
+}
+
+// [pkg/osutil/interrupt_unix.go HandleInterrupts]
+bool announces_a_stop(const std::string& line) {
+    return contains(line, "received signal; shutting down") || contains(line, "closed etcd server");
+}
+
 // The first fatal line: what follows it is a stack trace, or the output of other goroutines.
 std::string complaint_in(const std::vector<std::string>& lines) {
-    for (const std::string& line : lines)
-        if (contains(line, R"("level":"fatal")") || contains(line, R"("level":"panic")") ||
-            contains(line, " C | ") || line.starts_with("panic: ") ||
-            line.starts_with("fatal error: "))
-            return line;
+    if (const auto fatal = std::ranges::find_if(lines, is_fatal); fatal != lines.end())
+        return *fatal;
     return lines.empty() || contains(lines.back(), R"("level":"info")") ? "" : lines.back();
 }
 
@@ -142,6 +150,11 @@ Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
     if (ending.signal == SIGTERM || ending.signal == SIGINT) return {ExitClass::stopped, last};
     // A killed process had no time to log why.
     if (ending.signal == SIGKILL) return {ExitClass::killed, ""};
+    // Without a fatal line, an error in the log may be one that etcd has survived.
+    if (ending.status == unknown_status && std::ranges::none_of(lines, is_fatal))
+        return ending.asked_to_stop || std::ranges::any_of(lines, announces_a_stop)
+                   ? Match{ExitClass::stopped, last}
+                   : Match{ExitClass::killed, ""};
     if (ending.signal == 0 && ending.status == 0)
         return {ending.asked_to_stop ? ExitClass::stopped : ExitClass::unknown, last};
     return find_cause(lines);

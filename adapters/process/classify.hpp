@@ -10,6 +10,9 @@
 
 namespace quorate::process {
 
+// The status of a process that is not a child: only its parent learns how it ended.
+inline constexpr int unknown_status = -1;
+
 struct Ending {
     int status = 0;              // exit status; 0 when ended by a signal
     int signal = 0;              // 0 when it exited by itself

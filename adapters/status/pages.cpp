@@ -12,6 +12,7 @@ http::Page readiness(const State& state, const MemberStatus& own, Beside beside)
     const auto& desired = state.facts.desired;
     const bool in_order = desired && desired->policy == PodManagement::ordered;
     if (in_order && awaits_peers(state, own)) return {200, "waiting for replicas to be created\n"};
+    if (state.facts.etcd_running && own.serves) return {503, std::string(content_in_doubt_page)};
     return {503, "not ready\n"};
 }
 

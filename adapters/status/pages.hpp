@@ -16,6 +16,10 @@
 
 namespace quorate::agent {
 
+// The body of /readyz when etcd serves, but clients must not read from it.
+inline constexpr std::string_view content_in_doubt_page =
+    "not ready: the member's content may differ from that of the others\n";
+
 // The control plane, if one is configured.
 enum class Beside { nothing, running, down };
 

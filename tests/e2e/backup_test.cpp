@@ -228,7 +228,7 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
     put("deleted");
     await_backup_by_the_leader();
     const std::int64_t killed = clock::wall().us;
-    cluster.kill_agent(cluster.leader());
+    cluster.while_dead({cluster.leader()}, [] {});
     cluster.await_steady(3);
     const std::int64_t then = clock::wall().us;
     put("second");
@@ -294,7 +294,7 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
         return status.is_object() && status["backup"].is_object() &&
                status["backup"].value("waiting_bytes", 0) > 0;
     });
-    cluster.kill_agent(cluster.leader());
+    cluster.while_dead({cluster.leader()}, [] {});
     cluster.await_steady(3);
     delete_and_forget("second");
     fs::rename(dir / "elsewhere", store);

@@ -32,20 +32,6 @@ TEST_F(Death, AKilledEtcdIsStartedAgain) {
     }
 }
 
-TEST_F(Death, AKilledAgentTakesItsEtcdWithItAndBothComeBack) {
-    const auto ids = form().member_ids(3);
-    const int ordinal = cluster().leader();
-    const pid_t agent = cluster().agent_pid(ordinal);
-    const pid_t etcd = cluster().etcd_pid(ordinal);
-    cluster().kill_agent(ordinal);
-    cluster().await("the end of its etcd", [&] { return !alive(etcd); });
-    cluster().await("another agent", [&] {
-        const pid_t now = cluster().agent_pid(ordinal);
-        return now != 0 && now != agent;
-    });
-    expect_same_members(ids);
-}
-
 TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
     const auto ids = form().member_ids(3);
     cluster().while_dead({0, 1, 2}, [] {});

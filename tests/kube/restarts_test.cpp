@@ -1,5 +1,6 @@
 // A pod that ends in any way returns as the same member.
 #include <csignal>
+#include <fstream>
 #include <memory>
 
 #include "tests/kube/support/lifecycle.hpp"
@@ -62,7 +63,47 @@ TEST_F(Restarts, AllPodsDeletedAtOnceAreTheSameCluster) {
     expect_writes_go_on();
 }
 
-TEST_F(Restarts, AKilledAgentIsTheSameMember) {
+TEST_F(Restarts, EtcdStaysInTheServiceWhileNoAgentCanStartAndEndsWithItsPod) {
+    form();
+    const auto etcds = [&] {
+        return std::vector{cluster().process_in(0, "etcd"), cluster().process_in(1, "etcd"),
+                           cluster().process_in(2, "etcd")};
+    };
+    const auto kill_agent = [&](int ordinal) {
+        const pid_t agent = cluster().process_in(ordinal, "quorate");
+        ASSERT_GT(agent, 0);
+        ::kill(agent, SIGKILL);
+        cluster().await("its end", [&] { return !test::alive(agent); });
+    };
+    const auto before = etcds();
+    for (const int ordinal : {0, 1, 2})
+        kill_agent(ordinal);
+    cluster().await_steady(3);
+    EXPECT_EQ(etcds(), before);
+
+    // No agent can start while a file is in the place of the directory of its logs.
+    const auto logs = cluster().volume(1) / "log";
+    std::filesystem::rename(logs, logs.string() + ".away");
+    std::ofstream(logs).close();
+    kill_agent(1);
+    // By then three readiness probes have met no agent.
+    cluster().await("six failed agents", [&] {
+        return cluster().logs(1).find("starts again in 6400 ms") != std::string::npos;
+    });
+    EXPECT_TRUE(cluster().pod_is_ready(1));
+    EXPECT_EQ(etcds(), before);
+    EXPECT_EQ(cluster().restarts(1), 0);
+
+    const std::string uid = cluster().pod_uid(1);
+    cluster().delete_pod(1);
+    await_another_pod(1, uid);
+    EXPECT_FALSE(test::alive(before[1]));
+    std::filesystem::remove(logs);
+    cluster().await_steady(3);
+    expect_writes_go_on();
+}
+
+TEST_F(Restarts, AKilledContainerIsTheSameMember) {
     form();
     const Words ids = cluster().member_ids(3);
     for (const int ordinal : {0, 2}) {

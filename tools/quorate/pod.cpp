@@ -1,6 +1,7 @@
 #include "tools/quorate/pod.hpp"
 
 #include <signal.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -27,12 +28,12 @@
 #include "adapters/places/pod/store.hpp"
 #include "adapters/places/pod/termination.hpp"
 #include "adapters/places/pod/watch.hpp"
-#include "adapters/process/init.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/begin_in_pod.hpp"
+#include "tools/quorate/container/first_process.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migrate_in_pod.hpp"
 #include "tools/quorate/ordered_restore.hpp"
@@ -270,6 +271,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.paths = agent::paths_in_pod(pod_data_dir, run, config.self);
     config.network =
         agent::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
+    config.network.pages = pages_of_supervised_agent().value_or(config.network.pages);
     config.policy = configured->choices.policy;
     config.snapshot_count = configured->choices.snapshot_count;
     config.extra_arguments = configured->choices.etcd_arguments;
@@ -375,9 +377,18 @@ Result<std::filesystem::path> program_in_image(const std::string& name) {
 
 Exit run_in_pod(const std::filesystem::path& config, const std::vector<std::string>& command) {
     prepare_for_signals();
-    if (::getpid() != 1) return run_agent_in_pod(config, command);
-    return static_cast<Exit>(
-        process::as_init([&] { return static_cast<int>(run_agent_in_pod(config, command)); }));
+    ::prctl(PR_SET_NAME, "quorate");  // the agent is started as /proc/self/exe
+    const auto pod = this_pod();
+    // Without a pod the agent says what is missing, and starts nothing.
+    if (!pod || pages_of_supervised_agent()) return run_agent_in_pod(config, command);
+    ContainerSpec spec;
+    spec.agent_arguments = {"run", "--config", config};
+    if (!command.empty()) spec.agent_arguments.emplace_back("--");
+    spec.agent_arguments.insert(spec.agent_arguments.end(), command.begin(), command.end());
+    spec.paths = agent::paths_in_pod(pod_data_dir, machine::Layout(pod_run_dir), pod->self);
+    spec.network = agent::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
+    spec.has_control_plane = !command.empty();
+    return static_cast<Exit>(run_first_process(spec));
 }
 
 }  // namespace quorate::cli

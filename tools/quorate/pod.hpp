@@ -14,8 +14,8 @@ namespace quorate::cli {
 
 // Prints an error for invalid input before it starts anything. When the API server does not answer,
 // it waits only if it can do nothing without it. `command` may be in the file instead; in both
-// places it is refused. As the first process of a container it runs the agent in a child process
-// (adapters/process/init.hpp).
+// places it is refused. The agent runs in a child process, which the caller starts again when it
+// ends (tools/quorate/container/first_process.hpp).
 Exit run_in_pod(const std::filesystem::path& config, const std::vector<std::string>& command);
 
 // In a pod: writes the newest authority of the Secret to `dir`.

@@ -19,10 +19,12 @@
 
 #include "adapters/api/client.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/http/client.hpp"
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/record.hpp"
-#include "adapters/process/child.hpp"
+#include "adapters/process/output_spool.hpp"
 #include "adapters/process/pid_file.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/cli/own_program.hpp"
 #include "tools/quorate/home.hpp"
@@ -40,7 +42,7 @@ constexpr auto slow_look = milliseconds(1'000);           // the delay when an i
 constexpr auto vote_look = std::chrono::seconds(1);       // is the member removed?
 constexpr auto followers_lead = std::chrono::seconds(2);  // at most; then the leader is stopped
 constexpr Span ready_deadline = quorate::milliseconds(500);
-constexpr Span leftover_grace = quorate::seconds(10);  // after SIGKILL
+constexpr Span leftover_grace = Policy{}.stop_grace;
 
 std::chrono::microseconds chrono_of(Span span) { return std::chrono::microseconds(span.us); }
 
@@ -120,7 +122,6 @@ void Supervisor::read_desired() {
     if (!first) hooks_.print_line("desired replicas: " + std::to_string(desired_->replicas));
     for (std::uint32_t i = desired_->replicas; i < slots_.size(); ++i)
         if (slots_[i].pid == 0) slots_[i].votes = is_still_member(layout_, Ordinal{i});
-    hooks_.scaled(*desired_);
 }
 
 // `quorate set` changes the grace period and the back-off.
@@ -305,8 +306,48 @@ void Supervisor::kill_overdue() {
     }
 }
 
+// While a replica has no agent, its etcd keeps running if the replica is to run.
+void Supervisor::tend_etcd_without_agent(std::uint32_t ordinal) {
+    Slot& slot = slots_[ordinal];
+    const auto now = Clock::now();
+    const std::filesystem::path pid_file = layout_.etcd_pid(Ordinal{ordinal});
+    const auto etcd = slot.pid == 0 ? process::running_process(pid_file) : std::nullopt;
+    const bool ran = std::exchange(slot.etcd_is_alone, etcd.has_value());
+    if (slot.pid == 0 && (etcd ? now >= slot.etcd_log_at : ran)) {
+        process::move_output_to_log(pid_file, layout_.etcd_log(Ordinal{ordinal}));
+        slot.etcd_log_at = now + slow_look;
+    }
+    if (!etcd || is_to_run(ordinal) || (!desired_ && stops_ == 0)) {
+        slot.etcd_kill_at.reset();
+    } else if (!slot.etcd_kill_at) {
+        hooks_.print_line("replica " + std::to_string(ordinal) +
+                          ": stopping etcd, because no agent is running to do so");
+        etcd->signal(SIGTERM);
+        slot.etcd_kill_at = now + chrono_of(setup_.choices.policy.stop_grace);
+    } else if (now >= *slot.etcd_kill_at || stops_ > 1) {
+        etcd->signal(SIGKILL);
+    }
+}
+
+// A learner of etcd 3.4 or 3.5 refuses requests with an error that newer clients do not retry
+// (docs/etcd-facts.md#learners). A replica is ready only as a voter.
+void Supervisor::update_endpoints() {
+    if (wanted() == 0) return;
+    const auto is_ready = [&](std::uint32_t ordinal) {
+        const auto port = machine::ports_of(setup_.port_base, Ordinal{ordinal}).metrics;
+        return http::get({"127.0.0.1", port, "/readyz"}, ready_deadline) == "ready\n";
+    };
+    std::uint32_t count = endpoints_ == 0 ? wanted() : std::min(endpoints_, wanted());
+    while (count < wanted() && is_ready(count))
+        ++count;
+    if (std::exchange(endpoints_, count) != count) hooks_.endpoints_changed(count);
+}
+
 void Supervisor::reconcile() {
+    update_endpoints();
     end_surplus();
+    for (std::uint32_t i = 0; i < slots_.size(); ++i)
+        tend_etcd_without_agent(i);
     start_missing();
     kill_overdue();
     if (!announced_start_ && desired_) {
@@ -317,13 +358,13 @@ void Supervisor::reconcile() {
 
 bool Supervisor::all_gone() const {
     return std::all_of(slots_.begin(), slots_.end(),
-                       [](const Slot& slot) { return slot.pid == 0; });
+                       [](const Slot& slot) { return slot.pid == 0 && !slot.etcd_is_alone; });
 }
 
 // The time until the next deadline.
 int Supervisor::wait_ms() const {
     const auto now = Clock::now();
-    Clock::duration wait = slow_look;
+    Clock::duration wait = endpoints_ < wanted() ? ready_look / 2 : slow_look;
     for (std::uint32_t i = 0; i < slots_.size(); ++i) {
         const Slot& slot = slots_[i];
         if (slot.pid != 0 && slot.ending && !slot.killed) wait = std::min(wait, slot.kill_at - now);
@@ -336,6 +377,8 @@ int Supervisor::wait_ms() const {
 }
 
 void Supervisor::run() {
+    // An etcd whose agent has ended becomes a child of this process, which reaps it.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const sigset_t set = taken_signals();
     signals_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
     changes_ = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
@@ -371,12 +414,24 @@ void block_signals() {
     ::signal(SIGPIPE, SIG_IGN);  // the cluster runs on when our output is closed
 }
 
-Result<void> end_leftovers(const machine::Layout& layout) {
+Result<void> end_leftover_agents(const machine::Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
-        if (auto ended = process::stop_leftover(layout.agent_pid(Ordinal{i}), leftover_grace);
-            !ended)
-            return tl::unexpected(ended.error());
+        QUORATE_TRY(process::stop_leftover(layout.agent_pid(Ordinal{i}), Span{}));
     return {};
+}
+
+Result<bool> end_leftovers(const machine::Layout& layout) {
+    QUORATE_TRY(end_leftover_agents(layout));
+    // All at once, so that their waits for clients overlap.
+    std::vector<std::filesystem::path> running;
+    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
+        if (const auto etcd = process::running_process(layout.etcd_pid(Ordinal{i}))) {
+            etcd->signal(SIGTERM);
+            running.push_back(layout.etcd_pid(Ordinal{i}));
+        }
+    for (const std::filesystem::path& pid_file : running)
+        QUORATE_TRY(process::stop_leftover(pid_file, leftover_grace));
+    return !running.empty();
 }
 
 }  // namespace quorate::cli

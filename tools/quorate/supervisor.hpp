@@ -4,6 +4,9 @@
 // period. It reads the desired replicas from cluster/desired.json as soon as that file changes. It
 // never waits for changes of membership, which the agents make.
 //
+// etcd outlives its agent. While a replica has none, the supervisor keeps etcd's log, and stops
+// etcd when the replica is no longer to run.
+//
 // A surplus replica that is still a voter runs until its member is removed, and `up` starts such a
 // replica too: the removal needs a quorum, which may need its vote.
 //
@@ -35,8 +38,9 @@ class Supervisor {
   public:
     struct Hooks {
         std::function<void(const std::string& line)> print_line;  // what it did, in a line
-        std::function<void(const Desired& desired)> scaled;       // the desired replicas changed
-        std::function<void()> started;                            // the first agents are there
+        // Clients are now to use so many replicas, from 0 on. A new one counts once it is a voter.
+        std::function<void(std::uint32_t replicas)> endpoints_changed;
+        std::function<void()> started;  // the first agents are there
     };
 
     Supervisor(machine::Layout layout, Setup setup, Hooks hooks);
@@ -56,6 +60,9 @@ class Supervisor {
         Clock::time_point restart_at;
         Clock::time_point kill_at;
         Clock::duration backoff{};
+        bool etcd_is_alone = false;  // runs without an agent
+        Clock::time_point etcd_log_at;
+        std::optional<Clock::time_point> etcd_kill_at;
     };
 
     void read_desired();
@@ -71,6 +78,8 @@ class Supervisor {
     void start(std::uint32_t ordinal);
     void ask_to_end(std::uint32_t ordinal);
     void kill_overdue();
+    void update_endpoints();
+    void tend_etcd_without_agent(std::uint32_t ordinal);
     bool may_follow(std::uint32_t ordinal);
     bool all_gone() const;
     int wait_ms() const;
@@ -87,6 +96,7 @@ class Supervisor {
     int stops_ = 0;  // how many stop signals came: the second one kills the agents
     std::optional<std::uint32_t> leader_;  // at the first stop signal
     Clock::time_point leader_stops_at_;
+    std::uint32_t endpoints_ = 0;  // how many replicas clients are to use
     bool announced_start_ = false;
     int signals_ = -1;
     int changes_ = -1;
@@ -98,7 +108,9 @@ bool is_still_member(const machine::Layout& layout, Ordinal ordinal);
 // Blocks the signals that a Supervisor reads; call it before other threads start.
 void block_signals();
 
-// Stops agents that still run because their `up` was killed.
-Result<void> end_leftovers(const machine::Layout& layout);
+// Kills agents that still run because their `up` was killed. Their etcds keep running.
+Result<void> end_leftover_agents(const machine::Layout& layout);
+// The same, and stops every etcd. True: one was running.
+Result<bool> end_leftovers(const machine::Layout& layout);
 
 }  // namespace quorate::cli

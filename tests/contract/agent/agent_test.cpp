@@ -16,6 +16,7 @@
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/store.hpp"
 #include "adapters/process/pid_file.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -63,7 +64,8 @@ struct AgentTest : testing::Test {
     }
     void TearDown() override {
         agent.kill();
-        // After a kill the kernel ends its children a moment later.
+        EXPECT_TRUE(process::stop_leftover(layout.etcd_pid(Ordinal{0}), Span{}));
+        // After a kill the kernel ends its other children a moment later.
         eventually([&] { return test::processes_about(layout.root()).empty(); });
     }
 

@@ -301,6 +301,59 @@ TEST_F(Processes, TheChildDiesWithItsParent) {
     EXPECT_TRUE(fs::exists(PidFile())) << "what the next agent looks at";
 }
 
+// Children that outlive the agent.
+
+struct Outliving : Processes {
+    void TearDown() override { EXPECT_TRUE(stop_leftover(PidFile(), Span{})); }
+
+    // The script runs after its first supervisor has gone, and waits for `go` before it begins.
+    void Abandon(const std::string& script) {
+        Spec spec = Shell("echo first; while [ ! -e " + (directory_ / "go").string() +
+                          " ]; do sleep 0.01; done; " + script);
+        spec.outlives_agent = true;
+        ASSERT_TRUE(AwaitOutput(*Spawn(spec), "first"));
+    }
+    std::unique_ptr<Child> Adopt() {
+        return Child::adopt(loop_, running_process(PidFile()).value(), Shell(""),
+                            [this](const ChildExit& exit) { exit_ = exit; })
+            .value();
+    }
+    void Go() { std::ofstream(directory_ / "go").close(); }
+};
+
+TEST_F(Outliving, NoOutputIsLostOrRepeatedBetweenTwoSupervisors) {
+    Abandon("echo alone; touch " + (directory_ / "done").string() + "; exec sleep 1000");
+    Go();
+    ASSERT_TRUE(Await([&] { return fs::exists(directory_ / "done"); }));
+    const auto adopted = Adopt();
+    EXPECT_EQ(text_of(Log()), "first\nalone\n");
+}
+
+TEST_F(Outliving, TheExitOfAnAdoptedProcessIsClassifiedByItsOutput) {
+    Abandon("echo 'panic: failed to open WAL'; exit 2");
+    const auto adopted = Adopt();
+    Go();
+    EXPECT_EQ(AwaitExit().exit_class, ExitClass::wal_damaged);
+    EXPECT_FALSE(fs::exists(PidFile()));
+}
+
+TEST_F(Outliving, AnErrorThatItSurvivedDoesNotExplainItsKill) {
+    Abandon("echo 'failed to open WAL'; exec sleep 1000");
+    const auto adopted = Adopt();
+    Go();
+    ASSERT_TRUE(AwaitOutput(*adopted, "WAL"));
+    EXPECT_TRUE(adopted->signal(SIGKILL));
+    EXPECT_EQ(AwaitExit().exit_class, ExitClass::killed);
+}
+
+TEST_F(Outliving, TheFileOfItsOutputIsEmptied) {
+    Abandon("head -c 3000000 /dev/zero");
+    const auto adopted = Adopt();
+    Go();
+    AwaitExit();
+    EXPECT_LT(fs::file_size(PidFile().replace_extension(".out")), 1'000'000U);
+}
+
 // Leftovers.
 
 // A process that is no Child, like one that was left running.
@@ -317,7 +370,7 @@ TEST_F(Processes, ARunningChildIsRecordedAndAnEndedOneIsNot) {
 TEST_F(Processes, ALeftoverIsEnded) {
     test::Process sleeper = StartSleeper();
     ASSERT_TRUE(write_pid_file(PidFile(), *identify(sleeper.pid())));
-    const auto stopped = stop_leftover(PidFile(), minutes(2));
+    const auto stopped = stop_leftover(PidFile(), Span{});
     ASSERT_TRUE(stopped) << stopped.error().what;
     EXPECT_TRUE(*stopped);
     EXPECT_EQ(sleeper.await_exit(), 128 + SIGKILL);
@@ -330,10 +383,10 @@ TEST_F(Processes, AProcessOfTheDirectoryThatWasCopiedIsLeftAlone) {
     const fs::path original = directory_ / "original.pid";
     ASSERT_TRUE(write_pid_file(original, *identify(sleeper.pid())));
     fs::copy_file(original, PidFile());
-    EXPECT_FALSE(*stop_leftover(PidFile(), minutes(2)));
+    EXPECT_FALSE(*stop_leftover(PidFile(), Span{}));
     EXPECT_TRUE(identify(sleeper.pid())) << "it runs on";
     fs::rename(original, PidFile());
-    EXPECT_TRUE(*stop_leftover(PidFile(), minutes(2))) << "a directory that was moved";
+    EXPECT_TRUE(*stop_leftover(PidFile(), Span{})) << "a directory that was moved";
 }
 
 TEST_F(Processes, ARecycledPidIsLeftAlone) {
@@ -341,7 +394,7 @@ TEST_F(Processes, ARecycledPidIsLeftAlone) {
     ProcessIdentity other = *identify(sleeper.pid());
     other.start_ticks -= 1;
     ASSERT_TRUE(write_pid_file(PidFile(), other));
-    EXPECT_FALSE(stop_leftover(PidFile(), minutes(2)).value());
+    EXPECT_FALSE(stop_leftover(PidFile(), Span{}).value());
     EXPECT_FALSE(sleeper.ended());
     EXPECT_FALSE(fs::exists(PidFile()));
 }
@@ -351,7 +404,7 @@ TEST_F(Processes, APidOfAnotherBootIsLeftAlone) {
     ProcessIdentity other = *identify(sleeper.pid());
     other.boot_id = "another";
     ASSERT_TRUE(write_pid_file(PidFile(), other));
-    EXPECT_FALSE(stop_leftover(PidFile(), minutes(2)).value());
+    EXPECT_FALSE(stop_leftover(PidFile(), Span{}).value());
     EXPECT_FALSE(sleeper.ended());
 }
 
@@ -359,17 +412,17 @@ TEST_F(Processes, AProcessThatIsGoneIsNoLeftover) {
     test::Process sleeper = StartSleeper();
     ASSERT_TRUE(write_pid_file(PidFile(), *identify(sleeper.pid())));
     sleeper.kill();
-    EXPECT_FALSE(stop_leftover(PidFile(), minutes(2)).value());
+    EXPECT_FALSE(stop_leftover(PidFile(), Span{}).value());
     EXPECT_FALSE(fs::exists(PidFile()));
 }
 
 TEST_F(Processes, WithoutAPidFileThereIsNoLeftover) {
-    EXPECT_FALSE(stop_leftover(PidFile(), minutes(2)).value());
+    EXPECT_FALSE(stop_leftover(PidFile(), Span{}).value());
 }
 
 TEST_F(Processes, APidFileThatSaysNothingIsRemoved) {
     std::ofstream(PidFile()) << "pid -1\n";
-    EXPECT_FALSE(stop_leftover(PidFile(), minutes(2)).value());
+    EXPECT_FALSE(stop_leftover(PidFile(), Span{}).value());
     EXPECT_FALSE(fs::exists(PidFile()));
 }
 

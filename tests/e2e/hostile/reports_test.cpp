@@ -56,7 +56,7 @@ TEST_F(FalseReports, CostNothingWhileTheOthersServe) {
     claim_that_others_reached_further();
     for (const int replica : {0, 2}) {
         const pid_t etcd = cluster().etcd_pid(replica);
-        cluster().kill_agent(replica);
+        cluster().while_dead({replica}, [] {});
         cluster().await("another etcd", [&] {
             const pid_t now = cluster().etcd_pid(replica);
             return now != 0 && now != etcd;

@@ -94,7 +94,7 @@ class Cluster {
     void erase(const std::string& key);
     void kill_everything();  // including `up`
     void kill_etcd(int ordinal);
-    void kill_agent(int ordinal);  // with its etcd
+    void kill_agent(int ordinal);  // its etcd keeps running
     void signal_agent(int ordinal, int signal);
     // Sends SIGSTOP to their agents and etcds at a moment when none holds a lock: other agents kill
     // a stopped holder. Returns the processes.

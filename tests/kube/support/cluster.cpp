@@ -226,11 +226,15 @@ pid_t Cluster::process_in(int ordinal, const std::string& name,
                           const std::string& container) const {
     const std::string first =
         lab({"container-pid", space() + "/" + pod_name(ordinal), node_of(ordinal), container});
-    for (const pid_t quorate : children_of(std::stoi(first)))
+    // The agent is a child of the first process, and so is an etcd that has outlived its agent.
+    std::vector<pid_t> pids = children_of(std::stoi(first));
+    for (const pid_t quorate : std::vector(pids))
         for (const pid_t child : children_of(quorate))
-            // The kernel keeps only 15 characters of a name.
-            if (text_of("/proc/" + std::to_string(child) + "/comm").starts_with(name.substr(0, 15)))
-                return child;
+            pids.push_back(child);
+    for (const pid_t pid : pids)
+        // The kernel keeps only 15 characters of a name.
+        if (text_of("/proc/" + std::to_string(pid) + "/comm").starts_with(name.substr(0, 15)))
+            return pid;
     return 0;
 }
 

@@ -70,9 +70,10 @@ Exit down(const std::string& dir) {
             return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
                                              ") has not exited; see " + layout.up_log().string());
     }
-    // Also stops agents that still run because their `up` was killed.
-    if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
-    std::cout << (pid ? "stopped" : "nothing was running") << "; all data is kept in "
+    // Agents and etcds may still run because their `up` was killed.
+    const auto etcd_ran = end_leftovers(layout);
+    if (!etcd_ran) return fail(Exit::failed, etcd_ran.error());
+    std::cout << (pid || *etcd_ran ? "stopped" : "nothing was running") << "; all data is kept in "
               << layout.root().string() << std::endl;
     return Exit::ok;
 }

@@ -1,4 +1,5 @@
 #include "adapters/places/machine/desired.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/from_snapshot.hpp"
@@ -26,7 +27,8 @@ Result<void> check_new_ports(const machine::Layout& layout, const Desired& befor
     if (!setup) return tl::unexpected(setup.error());
     std::error_code error;
     for (std::uint32_t i = before.replicas; i < replicas; ++i)
-        if (*setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
+        if (*setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error) &&
+            !process::running_process(layout.etcd_pid(Ordinal{i})))
             if (auto free = check_ports_of(**setup, Ordinal{i}); !free) return free;
     return {};
 }

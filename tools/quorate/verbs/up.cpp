@@ -22,6 +22,7 @@
 #include "adapters/places/machine/record.hpp"
 #include "adapters/places/machine/sockets.hpp"
 #include "adapters/process/log_file.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
@@ -366,9 +367,9 @@ void supervise(const Plan& plan, const std::function<void(const std::string&)>& 
                const std::function<void()>& started) {
     Supervisor supervisor(plan.layout, plan.setup,
                           {print_line,
-                           [&](const Desired& desired) {
+                           [&](std::uint32_t replicas) {
                                const auto done =
-                                   write_client_env(plan.layout, plan.setup, desired.replicas);
+                                   write_client_env(plan.layout, plan.setup, replicas);
                                if (!done) print_line(text_of(done.error()));
                            },
                            started});
@@ -476,11 +477,28 @@ Result<void> make_cluster_folder(const machine::Layout& layout, std::function<vo
     return {};
 }
 
+// An etcd that has outlived the last `up` and its agents keeps serving, unless this `up` would
+// start it differently or replaces its data.
+Result<void> settle_leftovers(const UpArguments& arguments, const Plan& plan) {
+    const auto before = read_setup(plan.layout.setup()).value_or(std::nullopt);
+    const auto of_etcd = [](const Setup& setup) {
+        return std::tie(setup.etcd, setup.tls, setup.port_base, setup.choices.etcd_arguments,
+                        setup.choices.snapshot_count, setup.choices.quota);
+    };
+    if (before && of_etcd(*before) == of_etcd(plan.setup) && arguments.from.place.empty())
+        return end_leftover_agents(plan.layout);
+    if (QUORATE_TRY(end_leftovers(plan.layout)))
+        std::cout << "stopped the etcd that was still running, because its settings change"
+                  << std::endl;
+    return {};
+}
+
 // Also takes the ports of surplus replicas, which run until their members are removed.
 Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
     const std::uint32_t replicas = plan.desired.replicas;
     for (std::uint32_t i = 0; replicas > 0 && i < limits::replicas_max; ++i)
-        if (i < replicas || is_still_member(plan.layout, Ordinal{i}))
+        if ((i < replicas || is_still_member(plan.layout, Ordinal{i})) &&
+            !process::running_process(plan.layout.etcd_pid(Ordinal{i})))
             if (auto free = check_ports_of(plan.setup, Ordinal{i}, &claims); !free) return free;
     return {};
 }
@@ -499,7 +517,8 @@ Exit up(const UpArguments& arguments) {
     const auto held = lock(layout);
     if (!held) return fail(Exit::usage, held.error());
     note_pid(*held);  // at once: `down` would signal the pid of an earlier run
-    if (auto ended = end_leftovers(layout); !ended) return fail(Exit::failed, ended.error());
+    if (auto ended = settle_leftovers(arguments, *planned); !ended)
+        return fail(Exit::failed, ended.error());
     PortClaims claims;
     if (auto free = check_all_ports(*planned, claims); !free) {
         undo();

@@ -1,0 +1,128 @@
+#include "adapters/agent/etcd_stop.hpp"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <utility>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/etcd/held_watch.hpp"
+
+namespace quorate::agent {
+namespace {
+
+constexpr Span status_limit = seconds(1);
+// raft gives a transfer up after one election timeout, by default 1 s.
+constexpr Span transfer_limit = seconds(2);
+// No further successor is tried after this long.
+constexpr Span handover_limit = seconds(3);
+constexpr Span drain_period = seconds(1);
+// Requests that were proposed before the removal are applied before it.
+constexpr Span settle_period = milliseconds(300);
+constexpr Span hold_limit = seconds(10);  // etcd ends the watch before
+
+std::uint16_t port_in(const std::string& url) {
+    return static_cast<std::uint16_t>(std::atoi(url.c_str() + url.rfind(':') + 1));
+}
+
+// The voters other than `own`, `preferred` first.
+std::vector<ListedMember> successors(etcd::Client& client, MemberId own, MemberId preferred) {
+    auto answer = client.members(Freshness::local, status_limit);
+    auto* list = std::get_if<MemberList>(&answer);
+    if (list == nullptr) return {};
+    std::erase_if(list->members, [&](const auto& one) { return one.learner || one.id == own; });
+    std::ranges::stable_partition(list->members,
+                                  [&](const auto& one) { return one.id == preferred; });
+    return list->members;
+}
+
+// False: the member still leads, although another voter serves.
+bool give_up_leadership(const AgentConfig& config, Members& members, MemberId preferred) {
+    const Instant given_up = clock::since_boot() + handover_limit;
+    const auto client = members.client(config.self);
+    const MemberStatus own = client->status(status_limit);
+    if (!own.answers || own.leader != own.member_id) return true;
+    bool another_serves = false;
+    const auto& addresses = config.network.members;
+    for (const ListedMember& voter : successors(*client, own.member_id, preferred)) {
+        const auto address = std::ranges::find(addresses, voter.name, &ReplicaAddress::name);
+        if (address == addresses.end() || clock::since_boot() >= given_up) continue;
+        // A member that is stopping itself no longer answers.
+        const Ordinal ordinal{static_cast<std::uint32_t>(address - addresses.begin())};
+        if (!members.client(ordinal)->status(status_limit).serves) continue;
+        another_serves = true;
+        const auto moved = client->move_leader(voter.id, transfer_limit);
+        const auto* refusal = std::get_if<Refused>(&moved);
+        if (std::holds_alternative<Done>(moved) ||
+            (refusal != nullptr && refusal->refusal == Refusal::not_leader))
+            return true;
+    }
+    return !another_serves;
+}
+
+}  // namespace
+
+EtcdStop::EtcdStop(Loop& loop, const AgentConfig& config, Members& members)
+    : loop_(loop),
+      config_(config),
+      members_(members),
+      tasks_(loop, 2),
+      drain_timer_(loop),
+      kill_timer_(loop),
+      settle_timer_(loop) {}
+
+void EtcdStop::begin(process::Child& etcd, const StopEtcd& stop) {
+    if (std::exchange(etcd_, &etcd) != nullptr) return;
+    tasks_.run([this, stop, number = ++stops_] {
+        const bool still_leads = !give_up_leadership(config_, members_, stop.successor);
+        return std::function<void()>([this, stop, number, still_leads] {
+            if (etcd_ != nullptr && number == stops_) terminate(stop.grace, still_leads);
+        });
+    });
+}
+
+void EtcdStop::drain(process::Child& etcd, std::function<void()> drained) {
+    if (etcd_ != nullptr || std::exchange(draining_, &etcd) != nullptr) return;
+    const auto close_port = [this, drained = std::move(drained), number = stops_] {
+        if (draining_ == nullptr || number != stops_) return;
+        static_cast<void>(draining_->signal(SIGTERM).has_value());
+        settle_timer_.set(settle_period, drained);
+    };
+    tasks_.run([this, close_port] {
+        etcd::hold_watch(config_.network.own_client_url, members_.tls(), hold_limit,
+                         [&] { loop_.post(close_port); });
+        return std::function<void()>([] {});
+    });
+}
+
+void EtcdStop::terminate(Span grace, bool still_leads) {
+    static_cast<void>(etcd_->signal(SIGTERM).has_value());
+    kill_timer_.set(grace, [this] { kill(); });
+    // A leader that is killed costs an election. One that is left alone hands over by itself.
+    if (still_leads) return;
+    drain_timer_.set(drain_period, [this] {
+        streams_were_cut_ = process::port_has_connections(port_in(config_.network.own_client_url));
+        if (streams_were_cut_) kill();
+    });
+}
+
+void EtcdStop::kill() { static_cast<void>(etcd_->signal(SIGKILL).has_value()); }
+
+ChildExit EtcdStop::exited(ChildExit exit) {
+    drain_timer_.cancel();
+    kill_timer_.cancel();
+    etcd_ = draining_ = nullptr;
+    ++stops_;
+    if (std::exchange(streams_were_cut_, false) && exit.exit_class != ExitClass::removed) {
+        exit.exit_class = ExitClass::stopped;
+        exit.last_line = "the agent ended the planned stop without waiting for watches";
+    }
+    return exit;
+}
+
+void EtcdStop::abandon() {
+    tasks_.stop();
+    exited({});
+}
+
+}  // namespace quorate::agent

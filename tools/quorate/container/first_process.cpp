@@ -1,0 +1,226 @@
+#include "tools/quorate/container/first_process.hpp"
+
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <utility>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/etcd/client.hpp"
+#include "adapters/http/client.hpp"
+#include "adapters/http/server.hpp"
+#include "adapters/process/child.hpp"
+#include "adapters/process/output_spool.hpp"
+#include "adapters/status/pages.hpp"
+#include "core/rules/backoff.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/cli/own_program.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr const char* pages_variable = "QUORATE_AGENT_PAGES";
+
+class FirstProcess {
+  public:
+    explicit FirstProcess(const ContainerSpec& spec)
+        : spec_(spec), socket_(spec.paths.socket.parent_path() / "pages.sock") {}
+
+    int run() {
+        ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // for pods that share their process namespace
+        signals_.listen([this](int number) { on_signal(number); });
+        start_agent();
+        tick();
+        loop_.run();
+        return exit_code_;
+    }
+
+  private:
+    static constexpr Span backoff_min = milliseconds(200);
+    static constexpr Span backoff_max = seconds(10);
+    static constexpr Span ran_well = seconds(10);  // so long a life resets the back-off
+    // Both together stay below the 3 s that the kubelet waits for the readiness probe.
+    static constexpr Span agent_patience = seconds(1);
+    static constexpr Span etcd_patience = seconds(1);
+    static constexpr Span hung_after = minutes(1);
+    // After SIGTERM, so many more agents may try to stop etcd in order. Each has so long to start.
+    static constexpr std::uint32_t last_agents_max = 3;
+    static constexpr Span last_start_limit = seconds(10);
+
+    bool etcd_runs() const { return process::running_process(spec_.paths.etcd_pid).has_value(); }
+    bool agent_has_started() const { return agent_ && present(socket_); }
+
+    void start_agent() {
+        restart_timer_.cancel();
+        ::unlink(socket_.c_str());
+        process::Spec spec;
+        spec.program = own_program();
+        spec.arguments = spec_.agent_arguments;
+        for (char** variable = environ; *variable != nullptr; ++variable)
+            spec.environment.emplace_back(*variable);
+        spec.environment.push_back(std::string(pages_variable) + "=unix:" + socket_.string());
+        spec.output = process::Output::inherited;
+        started_at_ = clock::since_boot();
+        silent_since_.reset();
+        agent_got_sigterm_ = false;
+        auto agent = process::Child::spawn(loop_, std::move(spec), [this](const ChildExit& exit) {
+            const bool by_our_signal = is_ending_ && exit.signal == SIGTERM;
+            agent_ended(exit.signal == 0 || by_our_signal ? exit.status : 128 + exit.signal);
+        });
+        if (!agent) return agent_ended(static_cast<int>(fail(Exit::failed, agent.error())));
+        agent_ = std::move(*agent);
+    }
+
+    void agent_ended(int code) {
+        const bool ended_in_order = code == 0 && agent_got_sigterm_ && agent_has_started();
+        if (agent_ && clock::since_boot() >= started_at_ + ran_well && agent_has_started())
+            failures_ = last_agents_ = 0;
+        agent_.reset();
+        reap_orphans();
+        if (ended_in_order || (!etcd_runs() && (is_ending_ || code != 0))) return end(code);
+        if (is_ending_) return ++last_agents_ <= last_agents_max ? start_agent() : stop_etcd();
+        if (code == 0) return start_agent();
+        const Span wait = backoff({backoff_min, backoff_max}, ++failures_);
+        warn("the agent exited with code " + std::to_string(code) +
+             "; etcd keeps running, and the agent starts again in " +
+             std::to_string(wait.us / 1000) + " ms");
+        restart_timer_.set(wait, [this] { start_agent(); });
+    }
+
+    void stop_etcd() {
+        warn("stopping etcd, because no agent can start to do so");
+        const auto stopped = process::stop_leftover(spec_.paths.etcd_pid, Policy{}.stop_grace);
+        process::move_output_to_log(spec_.paths.etcd_pid, spec_.paths.etcd_log);
+        end(stopped ? 0 : static_cast<int>(fail(Exit::failed, stopped.error())));
+    }
+
+    void end(int code) {
+        exit_code_ = code;
+        loop_.stop();
+    }
+
+    void on_signal(int number) {
+        if (number == SIGCHLD) return reap_orphans();
+        if (number != SIGTERM && number != SIGINT) {
+            if (agent_has_started()) signal_agent(number);
+            return;
+        }
+        is_ending_ = true;
+        if (!agent_) return agent_ended(0);
+        agent_got_sigterm_ = true;
+        signal_agent(number);
+    }
+
+    void signal_agent(int number) { static_cast<void>(agent_->signal(number).has_value()); }
+
+    // The exit status of the agent is left to its Child.
+    void reap_orphans() {
+        for (;;) {
+            siginfo_t ended{};
+            if (::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0) return;
+            if (ended.si_pid == 0 || (agent_ && ended.si_pid == agent_->pid())) return;
+            ::waitpid(ended.si_pid, nullptr, 0);
+        }
+    }
+
+    void tick() {
+        const Instant now = clock::since_boot();
+        const bool has_started = agent_has_started();
+        // Until the first agent has started, the probes find no port, which is the true answer.
+        if (has_started && !server_) listen();
+        if (!has_started && etcd_runs())
+            process::move_output_to_log(spec_.paths.etcd_pid, spec_.paths.etcd_log);
+        // An agent that gets SIGTERM while it starts ends at once, without stopping etcd.
+        if (is_ending_ && agent_ && (has_started || now >= started_at_ + last_start_limit) &&
+            !std::exchange(agent_got_sigterm_, true))
+            signal_agent(SIGTERM);
+        if (agent_ && silent_since_ && now >= *silent_since_ + hung_after) {
+            warn("the agent has not answered for a minute; killing it");
+            silent_since_.reset();
+            signal_agent(SIGKILL);
+        }
+        tick_timer_.set(server_ && !is_ending_ ? seconds(1) : milliseconds(100),
+                        [this] { tick(); });
+    }
+
+    void listen() {
+        auto server =
+            http::Server::start(loop_, spec_.network.pages,
+                                {[this](const http::Call& call) { return page(call.path); }});
+        if (server)
+            server_ = std::move(*server);
+        else if (!std::exchange(has_complained_, true))
+            warn("cannot serve probes and metrics: " + text_of(server.error()));
+    }
+
+    http::Page page(std::string_view path) {
+        if (auto answer = page_of_agent(path)) {
+            if (path == "/readyz" && answer->status == 200) content_is_in_doubt_ = false;
+            if (answer->body == agent::content_in_doubt_page) content_is_in_doubt_ = true;
+            return *answer;
+        }
+        if ((path == "/livez" || path == "/startupz") && etcd_runs())
+            return {200, "etcd is running; its agent is away\n"};
+        if (path == "/readyz" && !spec_.has_control_plane && !content_is_in_doubt_ && etcd_serves())
+            return {200, "etcd is serving; its agent is away\n"};
+        return {503, "the agent is away; see the log of the container\n"};
+    }
+
+    std::optional<http::Page> page_of_agent(std::string_view path) {
+        if (!agent_has_started()) return std::nullopt;
+        // Requests are answered one after the other, so few may wait long for an agent that hangs.
+        const Span patience = silent_since_ ? milliseconds(200) : agent_patience;
+        const auto answer = agent_client_.fetch(
+            {.url = "http://agent" + std::string(path), .socket = socket_}, patience);
+        if (answer) {
+            silent_since_.reset();
+            return http::Page{answer->status, answer->body, answer->header("content-type")};
+        }
+        // Only the kubelet's own request counts: others may be malformed.
+        if (!silent_since_ && (path == "/livez" || path == "/readyz"))
+            silent_since_ = clock::since_boot();
+        return std::nullopt;
+    }
+
+    bool etcd_serves() {
+        if (!etcd_runs()) return false;
+        const std::filesystem::path& pki = spec_.paths.pki;
+        const auto client =
+            etcd::Client::create({spec_.network.own_client_url, ""},
+                                 etcd::Tls{pki / "ca.crt", pki / "client.crt", pki / "client.key"});
+        return client && (*client)->status(etcd_patience).serves;
+    }
+
+    const ContainerSpec& spec_;
+    const std::filesystem::path socket_;  // of the agent's pages
+    Loop loop_;
+    Signals signals_{loop_, {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}};
+    Timer restart_timer_{loop_};
+    Timer tick_timer_{loop_};
+    std::unique_ptr<process::Child> agent_;
+    std::unique_ptr<http::Server> server_;
+    http::Client agent_client_;
+    Instant started_at_;
+    std::optional<Instant> silent_since_;
+    std::uint32_t failures_ = 0;
+    std::uint32_t last_agents_ = 0;
+    int exit_code_ = 0;
+    bool is_ending_ = false;
+    bool agent_got_sigterm_ = false;
+    bool content_is_in_doubt_ = false;
+    bool has_complained_ = false;
+};
+
+}  // namespace
+
+int run_first_process(const ContainerSpec& spec) { return FirstProcess(spec).run(); }
+
+std::optional<std::string> pages_of_supervised_agent() {
+    const char* address = std::getenv(pages_variable);
+    return address == nullptr ? std::nullopt : std::optional<std::string>(address);
+}
+
+}  // namespace quorate::cli
