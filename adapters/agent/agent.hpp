@@ -1,5 +1,5 @@
 // One agent, put together from its adapters: the engine with its journal, the prober, etcd as a
-// child, the store that all agents share, the API socket and the metrics port.
+// child, the store of its place, the API socket and the metrics port.
 #pragma once
 
 #include <cstdint>
@@ -13,27 +13,12 @@
 #include "adapters/agent/backup.hpp"
 #include "adapters/agent/certificates.hpp"
 #include "adapters/agent/side_program.hpp"
-#include "adapters/agent/stop_request.hpp"
-#include "adapters/base/conditions.hpp"
-#include "adapters/base/loop.hpp"
-#include "adapters/base/notices.hpp"
-#include "adapters/base/record_store.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/paths.hpp"
+#include "adapters/places/place.hpp"
 #include "core/model/policy.hpp"
 
 namespace quorate::agent {
-
-// What differs between the forms of the product: the store, and the watch that reports its changes
-// on the agent's loop.
-struct SharedStore {
-    std::shared_ptr<RecordStore> store;
-    std::function<std::unique_ptr<StoreWatch>(Loop&)> watch;
-    StopSource stop;
-    // null: people read only the log
-    std::shared_ptr<Notices> notices = {};
-    std::shared_ptr<Conditions> conditions = {};
-};
 
 // Work to do before an agent runs. It may complete the configuration, except `self`, `paths`,
 // `policy` and the size of the journal. Not 0: an exit code; the cause has been printed.
@@ -42,6 +27,6 @@ using Preparation = std::function<int(AgentConfig&)>;
 // Runs until the core commands ExitAgent or a signal kills the process. Returns the exit code of
 // the process: 0 after a decided exit, else as documented in docs/reference/commands.md. The
 // journal is opened while `prepare` runs: one waits for the disk, the other for the network.
-int run_agent(AgentConfig config, SharedStore shared, const Preparation& prepare = {});
+int run_agent(AgentConfig config, Place& place, const Preparation& prepare = {});
 
 }  // namespace quorate::agent

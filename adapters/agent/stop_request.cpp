@@ -20,17 +20,9 @@ constexpr Span removal_limit = seconds(2);
 
 }  // namespace
 
-StopSource prompt_stop(std::shared_ptr<RecordStore> store) {
-    return {[store = std::move(store)]() -> Result<StopTerms> {
-        const std::optional<Desired> desired = QUORATE_TRY(store->desired());
-        return StopTerms{StopTiming::now, desired};
-    }};
-}
-
-StopRequest::StopRequest(Loop& loop, StopSource source, Span desired_wait, log::Log& log,
-                         Hooks hooks)
+StopRequest::StopRequest(Loop& loop, Place& place, Span desired_wait, log::Log& log, Hooks hooks)
     : loop_(loop),
-      source_(std::move(source)),
+      place_(place),
       desired_wait_(desired_wait),
       log_(log),
       hooks_(std::move(hooks)),
@@ -49,7 +41,7 @@ void StopRequest::listen() {
 
 void StopRequest::ask() {
     tasks_->run([this] {
-        return std::function<void()>([this, terms = source_.terms()] {
+        return std::function<void()>([this, terms = place_.stop_terms()] {
             terms ? answered(*terms) : unanswered(terms.error());
             if (posted_ != StopRequested{}) ask_again_.set(stop_ask_period, [this] { ask(); });
         });
@@ -73,10 +65,10 @@ void StopRequest::unanswered(const Failure& failure) {
                   "cannot read the desired replica count, so this stop is treated as a restart: "
                   "etcd stops, but its member is not removed; " +
                       failure.where + ": " + failure.what);
-        return source_.has_long_grace ? defer() : begin_stop();
+        return place_.has_long_grace() ? defer() : begin_stop();
     }
     // The core does not defer a stop that it has begun.
-    if (!posted_ && !source_.has_long_grace)
+    if (!posted_ && !place_.has_long_grace())
         hooks_.post(posted_.emplace(StopRequested{.desired_unread = true}));
 }
 
@@ -102,7 +94,7 @@ void StopRequest::exit_after(Span limit) {
 // crash when nothing runs: the record keeps an older high-water mark (S8).
 void StopRequest::tick(const State& state, bool etcd_runs) {
     const bool stops = signalled_at_ && state.facts.stop_requested;
-    if (stops && source_.has_long_grace) exit_after(stop_limit);
+    if (stops && place_.has_long_grace()) exit_after(stop_limit);
     const bool idle = !etcd_runs && state.process.phase == ProcessPhase::stopped &&
                       state.replica.phase == ReplicaPhase::examining;
     const Instant now = clock::since_boot();

@@ -4,29 +4,16 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "adapters/base/loop.hpp"
-#include "adapters/base/record_store.hpp"
-#include "adapters/base/stop_terms.hpp"
 #include "adapters/log/log.hpp"
+#include "adapters/places/place.hpp"
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 
 namespace quorate::agent {
-
-struct StopSource {
-    // Blocks, and is called on another thread. A Failure: the meaning is unknown for now.
-    std::function<Result<StopTerms>()> terms;
-    // The place waits for a stopping agent much longer than a stop takes. So the agent may wait for
-    // the quorum, and must limit the stop itself.
-    bool has_long_grace = false;
-};
-
-// For a place in which a stop never waits for the quorum.
-StopSource prompt_stop(std::shared_ptr<RecordStore> store);
 
 class StopRequest {
   public:
@@ -37,7 +24,7 @@ class StopRequest {
     };
 
     // `desired_wait`: how long a stop waits for a place that does not answer.
-    StopRequest(Loop& loop, StopSource source, Span desired_wait, log::Log& log, Hooks hooks);
+    StopRequest(Loop& loop, Place& place, Span desired_wait, log::Log& log, Hooks hooks);
 
     void listen();
     // To be called every second.
@@ -52,7 +39,7 @@ class StopRequest {
     void exit_after(Span limit);
 
     Loop& loop_;
-    const StopSource source_;
+    Place& place_;
     const Span desired_wait_;
     log::Log& log_;
     const Hooks hooks_;

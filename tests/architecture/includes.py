@@ -30,6 +30,7 @@ ARROWS = {
     "adapters/etcd": EDGE + ["adapters/http"],
     "adapters/journal": EDGE,
     "adapters/http": EDGE,
+    "adapters/places": EDGE + ["adapters/config", "adapters/places/machine", "adapters/places/pod"],
     "adapters/places/pod": EDGE + ["adapters/places/machine", "adapters/pki"],
     "adapters/places/machine": EDGE,
     "adapters/log": EDGE + ["core"],

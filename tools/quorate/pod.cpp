@@ -21,13 +21,9 @@
 #include "adapters/peer/signed_report.hpp"
 #include "adapters/places/pod/access.hpp"
 #include "adapters/places/pod/client_secret.hpp"
-#include "adapters/places/pod/conditions.hpp"
-#include "adapters/places/pod/events.hpp"
 #include "adapters/places/pod/pki.hpp"
 #include "adapters/places/pod/quantity.hpp"
-#include "adapters/places/pod/store.hpp"
-#include "adapters/places/pod/termination.hpp"
-#include "adapters/places/pod/watch.hpp"
+#include "adapters/places/pod_place.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
@@ -232,6 +228,24 @@ void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube:
     };
 }
 
+agent::PodPlace::Spec spec_of(const Pod& pod, std::shared_ptr<const kube::Client> client,
+                              Span desired_wait) {
+    const machine::Layout run(pod_run_dir);
+    const agent::Paths paths = agent::paths_in_pod(pod_data_dir, run, pod.self);
+    return {.client = std::move(client),
+            .names = pod.names,
+            .service = pod.service,
+            .self = pod.self,
+            .uid = variable("POD_UID", "").value_or(""),
+            .data = pod_data_dir,
+            .run = run,
+            .desired_wait = desired_wait,
+            .seal = machine::Seal(paths.pki, [](const std::string& line) { warn(line); }),
+            .add_conditions = [volume = paths.volume](std::shared_ptr<Conditions> conditions) {
+                return with_migrated(std::move(conditions), {volume});
+            }};
+}
+
 Exit run_agent_in_pod(const std::filesystem::path& config_file,
                       const std::vector<std::string>& command) {
     const auto configured = vcluster::read_config(config_file);
@@ -264,13 +278,14 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     if (auto noted = replace_file(run.pod(), name + "\n"); !noted)
         return fail(Exit::failed, noted.error());
 
+    agent::PodPlace place(spec_of(*pod, client, configured->choices.desired_wait));
+    const std::shared_ptr<RecordStore> store = place.store();
     agent::AgentConfig config;
     config.release = release();
     config.self = pod->self;
     config.home = pod->names.space + "/" + pod->names.statefulset;
-    config.paths = agent::paths_in_pod(pod_data_dir, run, config.self);
-    config.network =
-        agent::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
+    config.paths = place.paths();
+    config.network = place.network();
     config.network.pages = pages_of_supervised_agent().value_or(config.network.pages);
     config.policy = configured->choices.policy;
     config.snapshot_count = configured->choices.snapshot_count;
@@ -292,24 +307,6 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.certificates =
         agent::certificates_of(config.paths.pki, certificate_names(*pod), config.self);
     keep_secret(client, pod->names, config.paths.pki, *config.certificates);
-    auto store = std::make_shared<kube::ObjectStore>(
-        client, pod->names, pod->self, seconds(2),
-        machine::Seal(config.paths.pki, [](const std::string& line) { warn(line); }));
-    const auto watch = [client, store, names = pod->names](Loop& loop) {
-        return std::make_unique<kube::ObjectWatch>(loop, client, names, store);
-    };
-    kube::Termination termination(client, pod->names, pod->self, config.desired_wait);
-    const agent::StopSource stop{[&termination] { return termination.terms(); }, true};
-    const char* given_uid = std::getenv("POD_UID");
-    const std::string uid = given_uid == nullptr ? "" : given_uid;
-    auto events = std::make_shared<kube::Events>(client, pod->names, name, uid);
-    // Needs the UID: another pod may have the same name by now.
-    std::shared_ptr<Conditions> conditions;
-    if (!uid.empty())
-        conditions =
-            with_migrated(std::make_shared<kube::PodConditions>(
-                              client, kube::PodConditions::Pod{pod->names.space, name, uid}),
-                          {config.paths.volume});
     // Runs both at once, since they wait for different things: the API, the disk, a program.
     const auto prepare = [&](agent::AgentConfig& agent) {
         const auto asked = std::async(std::launch::async, find_etcd, configured->etcd).share();
@@ -338,17 +335,17 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
         };
         if (auto done = carry_out_restore(order, agent.self, place_in_pod(agent, store)); !done)
             return static_cast<int>(fail(Exit::snapshot, done.error()));
-        const auto migrated = agent.self == Ordinal{0}
-                                  ? migrate_in_pod(place_in_pod(agent, store), *deployed, *events)
-                                  : check_migrated({agent.paths.volume}, *deployed);
+        const auto migrated =
+            agent.self == Ordinal{0}
+                ? migrate_in_pod(place_in_pod(agent, store), *deployed, *place.notices())
+                : check_migrated({agent.paths.volume}, *deployed);
         if (!migrated) return static_cast<int>(fail(Exit::snapshot, migrated.error()));
         const auto begin = [&] { return begin_in_pod(agent, store); };
         if (auto begun = with_begin_variables(*agent.backup, begin); !begun)
             return static_cast<int>(fail(Exit::snapshot, begun.error()));
         return static_cast<int>(Exit::ok);
     };
-    return static_cast<Exit>(agent::run_agent(
-        std::move(config), {store, watch, stop, events, std::move(conditions)}, prepare));
+    return static_cast<Exit>(agent::run_agent(std::move(config), place, prepare));
 }
 
 }  // namespace

@@ -12,9 +12,9 @@
 
 #include <sstream>
 
-#include "adapters/agent/file_watch.hpp"
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/store.hpp"
+#include "adapters/places/machine_place.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tests/e2e/support/ports.hpp"
@@ -93,11 +93,8 @@ struct AgentTest : testing::Test {
         const AgentConfig with = config(script);
         agent = test::Process(::fork());
         if (agent.pid() != 0) return;
-        auto store = std::make_shared<machine::FileStore>(layout, with.self);
-        const auto watch = [&](Loop& loop) {
-            return std::make_unique<FileWatch>(loop, store, layout.cluster());
-        };
-        ::_exit(run_agent(with, {store, watch, prompt_stop(store)}));
+        MachinePlace place({layout, with.self, ports.base(), false});
+        ::_exit(run_agent(with, place));
     }
 
     fs::path out() const { return layout.root() / "out"; }

@@ -5,12 +5,11 @@
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/agent/etcd_start.hpp"
-#include "adapters/agent/file_watch.hpp"
 #include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/record.hpp"
 #include "adapters/places/machine/sockets.hpp"
-#include "adapters/places/machine/store.hpp"
+#include "adapters/places/machine_place.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/operations.hpp"
 #include "tools/cli/commit.hpp"
@@ -32,19 +31,6 @@ struct RunArguments {
     std::optional<std::string> config;
     std::vector<std::string> command;
 };
-
-std::vector<peer::Address> agents_of(const machine::Layout& layout, const Setup& setup) {
-    std::vector<peer::Address> addresses;
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const Ordinal ordinal{i};
-        if (setup.choices.peers_over == agent::PeersOver::tcp)
-            addresses.push_back(
-                peer::TcpPort{"127.0.0.1", machine::ports_of(setup.port_base, ordinal).agent});
-        else
-            addresses.push_back(peer::UnixSocket{layout.peer_socket(ordinal)});
-    }
-    return addresses;
-}
 
 agent::BackupSpec backup_on_one_machine(const machine::Layout& layout, Ordinal self,
                                         const std::filesystem::path& etcd) {
@@ -108,7 +94,12 @@ bool is_on_trial(const agent::AgentConfig& config, const machine::Layout& layout
     return entry == nullptr || entry->generation != id;
 }
 
-Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_t ordinal) {
+struct LocalAgent {
+    agent::AgentConfig config;
+    std::unique_ptr<agent::Place> place;
+};
+
+Result<LocalAgent> local_agent(const machine::Layout& layout, std::uint32_t ordinal) {
     QUORATE_TRY(machine::check_socket_directory(layout));
     const auto kept = QUORATE_TRY(read_setup(layout.setup()));
     if (!kept)
@@ -136,8 +127,12 @@ Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_
     if (!start) return tl::unexpected(start.error());
     const Setup& setup = start->setup;
     const agent::Choices& choices = setup.choices;
-    config.network = agent::network_on_one_machine(setup.port_base, setup.tls, config.self,
-                                                   agents_of(layout, setup));
+    const machine::Seal seal =
+        setup.tls ? machine::Seal(config.paths.pki, [](const std::string& line) { warn(line); })
+                  : machine::Seal();
+    auto place = std::make_unique<agent::MachinePlace>(agent::MachinePlace::Spec{
+        layout, config.self, setup.port_base, setup.tls, choices.peers_over, seal});
+    config.network = place->network();
     config.etcd = start->etcd.path;
     config.etcd_version = start->etcd.version;
     config.tls = setup.tls;
@@ -150,7 +145,7 @@ Result<agent::AgentConfig> config_of(const machine::Layout& layout, std::uint32_
     config.restore.program = own_program();
     config.certificates =
         agent::certificates_of(config.paths.pki, agent::names_on_one_machine, config.self);
-    return config;
+    return LocalAgent{std::move(config), std::move(place)};
 }
 
 Exit run(const std::string& dir, std::int64_t ordinal) {
@@ -159,18 +154,11 @@ Exit run(const std::string& dir, std::int64_t ordinal) {
                                      " is not a replica; the range is 0 to " +
                                      std::to_string(limits::replicas_max - 1));
     ::prctl(PR_SET_NAME, "quorate");  // it was started as /proc/self/exe
-    const auto config = config_of(home_at(dir), static_cast<std::uint32_t>(ordinal));
-    if (!config) return fail(Exit::usage, config.error());
-    const machine::Seal seal =
-        config->tls ? machine::Seal(config->paths.pki, [](const std::string& line) { warn(line); })
-                    : machine::Seal();
-    auto store = std::make_shared<machine::FileStore>(home_at(dir), config->self, seal);
-    const auto watch = [&store, shared = home_at(dir).cluster()](Loop& loop) {
-        return std::make_unique<agent::FileWatch>(loop, store, shared);
-    };
-    const auto exit =
-        static_cast<Exit>(agent::run_agent(*config, {store, watch, agent::prompt_stop(store)}));
-    if (exit == Exit::ok) forget_starts(home_at(dir), config->generation.id, config->self);
+    const auto local = local_agent(home_at(dir), static_cast<std::uint32_t>(ordinal));
+    if (!local) return fail(Exit::usage, local.error());
+    const agent::AgentConfig& config = local->config;
+    const auto exit = static_cast<Exit>(agent::run_agent(config, *local->place));
+    if (exit == Exit::ok) forget_starts(home_at(dir), config.generation.id, config.self);
     return exit;
 }
 

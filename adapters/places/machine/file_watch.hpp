@@ -9,7 +9,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/base/record_store.hpp"
 
-namespace quorate::agent {
+namespace quorate::machine {
 
 class FileWatch final : public StoreWatch {
   public:
@@ -29,4 +29,4 @@ class FileWatch final : public StoreWatch {
     StoreNews news_;
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate::machine

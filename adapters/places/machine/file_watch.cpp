@@ -1,4 +1,4 @@
-#include "adapters/agent/file_watch.hpp"
+#include "adapters/places/machine/file_watch.hpp"
 
 #include <sys/inotify.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-namespace quorate::agent {
+namespace quorate::machine {
 namespace {
 
 constexpr Span slow_look = seconds(5);
@@ -59,4 +59,4 @@ void FileWatch::await_look() {
     });
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate::machine

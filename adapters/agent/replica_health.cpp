@@ -1,0 +1,109 @@
+#include "adapters/agent/replica_health.hpp"
+
+#include <string_view>
+#include <utility>
+
+#include "adapters/agent/peers.hpp"
+#include "core/rules/operations.hpp"
+
+namespace quorate::agent {
+
+ReplicaHealth::ReplicaHealth(Loop& loop, const AgentConfig& config, Tasks& tasks, Members& members,
+                             const Prober& prober, Hooks hooks)
+    : config_(config),
+      tasks_(tasks),
+      prober_(prober),
+      post_(std::move(hooks.post)),
+      health_(loop, config, members, prober) {
+    if (config.certificates)
+        certificates_.emplace(loop, tasks, *config.certificates, std::move(hooks.certificates));
+}
+
+std::vector<Problem> ReplicaHealth::problems(const State& state) const {
+    std::vector<Problem> all = health_.problems(state);
+    if (!etcd_is_refused()) return all;
+    // The certificate is why connections fail, and a restart would not help.
+    std::erase_if(all, [](const Problem& one) { return one.unready == "NoNewConnections"; });
+    all.insert(all.begin(), certificates_->problem());
+    return all;
+}
+
+// The prober may use connections that are older than the certificate. New connections to this
+// replica's etcd fail when its certificate has expired or is missing; then it does not serve.
+std::map<std::uint32_t, MemberStatus> ReplicaHealth::latest() const {
+    auto all = prober_.latest();
+    const auto own = all.find(config_.self.value);
+    if (own != all.end() && etcd_is_refused()) own->second.serves = false;
+    return all;
+}
+
+MemberStatus ReplicaHealth::own_status() const {
+    const auto all = latest();
+    const auto own = all.find(config_.self.value);
+    return own == all.end() ? MemberStatus{} : own->second;
+}
+
+std::string ReplicaHealth::certificate_warning(const State& state,
+                                               const std::vector<std::string>& etcd_trusts) const {
+    if (!certificates_) return {};
+    const std::string warning = certificates_->warning();
+    if (!warning.empty() || running_rollout(state.facts) != nullptr) return warning;
+    return certificates_->unfinished_rotation(etcd_trusts);
+}
+
+bool ReplicaHealth::etcd_is_refused() const {
+    return certificates_ && config_.tls && certificates_->etcd_is_refused();
+}
+
+void ReplicaHealth::start() {
+    if (certificates_) certificates_->start();
+}
+
+void ReplicaHealth::preview(const State& state, Observation& observation) {
+    if (auto* exited = std::get_if<EtcdExited>(&observation))
+        health_.etcd_exited(state, exited->exit);
+    if (const auto* seen = std::get_if<RecordSeen>(&observation))
+        if (seen->record && seen->record->operation) expect(state, *seen->record->operation);
+    if (const auto* requested = std::get_if<OperationRequested>(&observation))
+        expect(state, requested->operation);
+}
+
+// The core must doubt this replica's health before it learns of a rollout.
+void ReplicaHealth::expect(const State& state, const Operation& operation) {
+    if (!std::holds_alternative<Rollout>(operation.what) || has_ended(operation) ||
+        std::exchange(expected_rollout_, operation.id) == operation.id)
+        return;
+    health_.check_anew();
+    post_verdict(state);
+}
+
+void ReplicaHealth::follow(const State& state) {
+    const auto& record = state.facts.record;
+    if (record && record->operation && has_ended(*record->operation))
+        clean_up_after(record->operation->id);
+    post_verdict(state);
+}
+
+void ReplicaHealth::post_verdict(const State& state) {
+    const std::vector<Problem> all = problems(state);
+    const Problem* unready = first_unready(all);
+    std::string problem = unready != nullptr ? unready->what : health_.doubt(state);
+    if (std::exchange(posted_problem_, problem) != problem)
+        post_(HealthChecked{std::move(problem)});
+}
+
+void ReplicaHealth::clean_up_after(OperationId id) {
+    if (std::exchange(ended_operation_, id) == id) return;
+    if (certificates_) certificates_->forget_ca_stage();
+    tasks_.run([&discard = config_.generation.discard, id] {
+        discard(id);
+        return std::function<void()>([] {});
+    });
+}
+
+void ReplicaHealth::peer_was_refused(const char* why) {
+    if (certificates_ && std::string_view(why) == peer::name_of(peer::Doubt::expired))
+        certificates_->check_soon();
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,131 @@
+#include "adapters/agent/reporter.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/agent/backup.hpp"
+#include "adapters/status/conditions_of.hpp"
+#include "adapters/status/pages.hpp"
+#include "core/explain.hpp"
+#include "core/rules/readiness.hpp"
+
+namespace quorate::agent {
+namespace {
+
+constexpr Span jump_worth_logging = seconds(10);
+
+}  // namespace
+
+Reporter::Reporter(Loop& loop, const AgentConfig& config, const Settings& settings,
+                   const Place& place, log::Log& log, Hooks hooks)
+    : loop_(loop),
+      config_(config),
+      settings_(settings),
+      place_(place),
+      log_(log),
+      hooks_(std::move(hooks)),
+      metrics_(config.self) {
+    if (config.control_plane) metrics_.control_plane_is(false, 0);
+}
+
+Result<void> Reporter::start() {
+    auto pages = http::Server::start(loop_, config_.network.pages,
+                                     {[this](const http::Call& call) { return page(call.path); }});
+    if (pages)
+        pages_ = std::move(*pages);
+    else
+        log_.line(log::Level::warning, "cannot serve probes and metrics: " + pages.error().where +
+                                           ": " + pages.error().what);
+    service_ = QUORATE_TRY(Service::start(config_, [this](const Observation& request) {
+        loop_.post([this, request] { hooks_.post(request); });
+    }));
+    return {};
+}
+
+void Reporter::stop() {
+    pages_.reset();
+    service_.reset();
+}
+
+void Reporter::decided(const Record& record) {
+    metrics_.decided(record.decision);
+    const std::string number = "event=" + std::to_string(record.event.seq.value) + " ";
+    if (const auto* ended = std::get_if<CommandEnded>(&record.event.observation)) {
+        const bool well = std::holds_alternative<Done>(ended->outcome);
+        log_.line(well ? log::Level::info : log::Level::warning,
+                  number + explain(record.event.observation));
+    }
+    if (std::ranges::any_of(record.decision.hits,
+                            [](const RuleHit& hit) { return hit.machine != Machine::look; }))
+        log_.line(log::Level::info, number + "\"" + explain(record.decision) + "\"");
+    if (const auto notices = place_.notices())
+        for (Notice& notice : notices_of(record.decision, config_.self))
+            notices->report(std::move(notice));
+    if (auto step = step_in(record.decision); !step.empty()) last_step_ = std::move(step);
+    if (service_) service_->decided(record);
+}
+
+void Reporter::peer_reported(Ordinal peer) {
+    metrics_.peer_reported(peer);
+    peer_reported_at_ = clock::since_boot();
+}
+
+StatusExtras Reporter::extras() const {
+    StatusExtras all = hooks_.extras();
+    all.authority = place_.store()->holder();
+    return all;
+}
+
+void Reporter::publish() {
+    const State& state = hooks_.state();
+    const std::optional<Desired>& desired = state.facts.desired;
+    const bool expects_peers =
+        config_.policy.peers_wait != Span{} && desired && desired->replicas > 1;
+    if (!expects_peers) peer_reported_at_ = clock::since_boot();
+    StatusExtras now = extras();
+    if (const auto conditions = place_.conditions())
+        conditions->are(
+            conditions_of(state, {now.latest, last_step_, now.control_plane, now.problems}));
+    if (service_) service_->publish(state, std::move(now));
+}
+
+void Reporter::tick(Instant now) {
+    const Span jump = jumps_.jumped();
+    if (jump > jump_worth_logging || jump < Span{-jump_worth_logging.us})
+        log_.line(log::Level::warning,
+                  "the system clock jumped by " + std::to_string(jump.us / 1'000'000) +
+                      " s; the agent's timeouts are not affected, but certificate validity may be");
+    const StatusExtras known = hooks_.extras();
+    auto findings = findings_of(diagnosis_of(hooks_.state(), known.latest));
+    for (const Problem& problem : known.problems)
+        findings.push_back(finding_of(problem, config_.self));
+    if (known.backup.problem) findings.push_back(*known.backup.problem);
+    const Prompt prompt = prompt_of(settings_, config_.paths.volume.parent_path());
+    for (Notice& notice : announcer_.news(findings, prompt, now)) {
+        log_.line(log::Level::warning, notice.text);
+        if (const auto notices = place_.notices()) notices->report(std::move(notice));
+    }
+}
+
+http::Page Reporter::page(std::string_view path) {
+    const State& state = hooks_.state();
+    const StatusExtras now = extras();
+    if (path == "/status") return {200, status_json(state, now), "application/json"};
+    const auto answer = now.latest.find(config_.self.value);
+    MemberStatus own = answer == now.latest.end() ? MemberStatus{} : answer->second;
+    if (first_unready(now.problems) != nullptr) own.serves = false;
+    if (path == "/metrics") {
+        metrics_.ready_is(is_ready(state, own));
+        metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
+        metrics_.backup_is({.enabled = !now.backup.store.empty(),
+                            .has_problem = now.backup.problem.has_value(),
+                            .next_snapshot = now.backup.progress.next_snapshot});
+        return {200, metrics_.text() + backup_metrics(now.backup), "text/plain; version=0.0.4"};
+    }
+    const Beside beside = !now.control_plane           ? Beside::nothing
+                          : now.control_plane->running ? Beside::running
+                                                       : Beside::down;
+    return probe_page(path, state, own, beside);
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,65 @@
+// All that an agent tells people and their programs: the log of decisions, the API socket, the
+// pages for probes and metrics, and the notices and conditions of its place. Nothing here decides.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "adapters/agent/service.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/http/server.hpp"
+#include "adapters/log/log.hpp"
+#include "adapters/metrics/metrics.hpp"
+#include "adapters/places/place.hpp"
+#include "adapters/status/findings.hpp"
+#include "adapters/status/notices_of.hpp"
+#include "adapters/status/status.hpp"
+
+namespace quorate::agent {
+
+class Reporter {
+  public:
+    struct Hooks {
+        std::function<const State&()> state;
+        std::function<StatusExtras()> extras;
+        std::function<void(Observation)> post;  // what a person has asked for
+    };
+    Reporter(Loop& loop, const AgentConfig& config, const Settings& settings, const Place& place,
+             log::Log& log, Hooks hooks);
+
+    metrics::Metrics& metrics() { return metrics_; }
+
+    // The agent can run without its HTTP pages. Without its API, `wait` and `status` cannot find
+    // it, so only that is a Failure.
+    Result<void> start();
+    void stop();
+
+    void decided(const Record& record);
+    void peer_reported(Ordinal peer);
+    void publish();
+    // Call it every second. Announces new problems, and jumps of the system clock.
+    void tick(Instant now);
+
+  private:
+    StatusExtras extras() const;
+    http::Page page(std::string_view path);
+
+    Loop& loop_;
+    const AgentConfig& config_;
+    const Settings& settings_;
+    const Place& place_;
+    log::Log& log_;
+    const Hooks hooks_;
+    metrics::Metrics metrics_;
+    Announcer announcer_;
+    clock::JumpWatch jumps_;
+    std::string last_step_;  // step_in()
+    // Since boot: when another agent last reported, or when no report was expected.
+    Instant peer_reported_at_ = clock::since_boot();
+    std::unique_ptr<http::Server> pages_;
+    std::unique_ptr<Service> service_;
+};
+
+}  // namespace quorate::agent
