@@ -22,6 +22,9 @@ import unittest
 ROOT = pathlib.Path(sys.argv[1])
 CHART = ROOT / "deploy/chart"
 GOLDEN = ROOT / "tests/golden/chart"
+BASE = "one.yaml"
+# The other goldens are differences from BASE. These share little with it, or other tests read their StatefulSet.
+WHOLE = (BASE, "deployed.yaml", "ordered.yaml", "unclaimed.yaml")
 VALUES = ROOT / "tests/deploy/values"
 ON = "controlPlane.backingStore.etcd.embedded.enabled=true"
 MIGRATE = "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd=true"
@@ -50,18 +53,44 @@ def rendered(*values):
     return made.stdout
 
 
+def objects_in(text):
+    """The rendered objects by "KIND NAME"."""
+    parts = [part.strip("\n") for part in ("\n" + text).split("\n---\n")[1:]]
+    return {" ".join(re.search(r"^kind: (\w+)\nmetadata:\n  name: (\S+)", part, re.MULTILINE).groups()): part
+            for part in parts}
+
+
+def difference_from(base, text):
+    """Comments that say how the objects of `base` have changed, then the objects that it lacks.
+
+    ConfigMaps stay whole, because tests/contract/vcluster reads the agents' configuration there.
+    """
+    before, after = objects_in(base), objects_in(text)
+    whole = [name for name in after if name not in before or name.startswith("ConfigMap ")]
+    lines = [f"Differences from {BASE}."]
+    for name in before:
+        if name not in after:
+            lines.append(f"{name}: absent")
+        elif name not in whole and after[name] != before[name]:
+            changes = list(difflib.unified_diff(before[name].splitlines(), after[name].splitlines(), n=1, lineterm=""))
+            lines += [f"{name}:"] + ["..." if line.startswith("@@") else line for line in changes[3:]]
+    return "".join(f"# {line}".rstrip() + "\n" for line in lines) + "".join(f"---\n{after[name]}\n" for name in whole)
+
+
 class Golden(unittest.TestCase):
     maxDiff = None
 
     def test_each_values_file_renders_as_it_did(self):
         GOLDEN.mkdir(exist_ok=True)
+        base = template("--values", VALUES / BASE).stdout
         for values in sorted(VALUES.glob("*.yaml")):
             made = template("--values", values)
             self.assertEqual(made.returncode, 0, made.stderr)
             golden = GOLDEN / values.name
+            text = made.stdout if values.name in WHOLE else difference_from(base, made.stdout)
             if REWRITE:
-                golden.write_text(made.stdout)
-            difference = difflib.unified_diff(golden.read_text().splitlines(), made.stdout.splitlines(),
+                golden.write_text(text)
+            difference = difflib.unified_diff(golden.read_text().splitlines(), text.splitlines(),
                                               str(golden), "rendered", lineterm="")
             self.assertEqual("\n".join(difference), "", f"{values.name}; --rewrite when it is meant so")
 
@@ -318,7 +347,7 @@ class Laws(unittest.TestCase):
 
     def test_pods_are_selected_by_the_one_label_that_vcluster_does_not_copy(self):
         for values in ("monitored.yaml", "deployed.yaml"):
-            text = (GOLDEN / values).read_text()
+            text = template("--values", VALUES / values).stdout
             selectors = [block for block in re.findall(r"(?:selector|matchLabels):\n((?: +[\w./-]+: \S+\n)+)", text)
                          if re.search("component: (agent|etcd)", block)]
             self.assertGreaterEqual(len(selectors), 5)

@@ -1,98 +1,136 @@
----
-# Source: quorate/templates/networkpolicy.yaml
-# What may connect to etcd's pods. It has no effect where the network plugin does not enforce policies. Probes need no
-# rule: Kubernetes always lets a node connect to its own pods.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-spec:
-  podSelector:
-    matchLabels:
-      app.kubernetes.io/name: quorate
-      app.kubernetes.io/instance: q
-      app.kubernetes.io/component: agent
-      release: q
-  policyTypes: [Ingress]
-  ingress:
-    # The other pods of this StatefulSet.
-    - from:
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: quorate
-              app.kubernetes.io/instance: q
-              app.kubernetes.io/component: agent
-              release: q
-    # Clients of etcd.
-    - ports: [{port: 2379}]
-      from:
-        - podSelector:
-            matchLabels:
-              app: "vcluster"
-            matchExpressions:
-              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
-        - podSelector:
-            matchLabels:
-              q-client: "true"
-            matchExpressions:
-              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
-    # Prometheus.
-    - ports: [{port: 2381}]
-      from:
-        - namespaceSelector: {}
-          podSelector:
-            matchExpressions:
-            - key: vcluster.loft.sh/managed-by
-              operator: DoesNotExist
-            matchLabels:
-              app.kubernetes.io/name: prometheus
-    # The control plane's own ports are open to all.
-    - ports:
-        - port: 8443
----
-# Source: quorate/templates/pdb.yaml
-# Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
-# only while the others are healthy. With one or two, any eviction stops writes, but forbidding it would block drains.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: IfHealthyBudget
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: quorate
-      app.kubernetes.io/instance: q
-      app.kubernetes.io/component: agent
-      release: q
----
-# Source: quorate/templates/rbac.yaml
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+# Differences from one.yaml.
+# NetworkPolicy q:
+#                - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+# +    # Prometheus.
+# +    - ports: [{port: 2381}]
+# +      from:
+# +        - namespaceSelector: {}
+# +          podSelector:
+# +            matchExpressions:
+# +            - key: vcluster.loft.sh/managed-by
+# +              operator: DoesNotExist
+# +            matchLabels:
+# +              app.kubernetes.io/name: prometheus
+# +    # The control plane's own ports are open to all.
+# +    - ports:
+# +        - port: 8443
+# PodDisruptionBudget q:
+#    maxUnavailable: 1
+# -  unhealthyPodEvictionPolicy: AlwaysAllow
+# +  unhealthyPodEvictionPolicy: IfHealthyBudget
+#    selector:
+# Role q:
+#      verbs: [create]
+# +  # The certificates of quorate.clients.
+# +  - apiGroups: [""]
+# +    resources: [secrets]
+# +    resourceNames:
+# +      - q-client-vcluster
+# +    verbs: [get, update]
+# Service q:
+#        targetPort: client
+# +    - name: api
+# +      port: 8443
+# +      targetPort: api
+# StatefulSet q:
+#  spec:
+# -  replicas: 1
+# +  replicas: 5
+#    serviceName: q-headless
+# ...
+#            type: RuntimeDefault
+# +      initContainers:
+# +        - image: localhost/first:1
+# +          name: first
+#        containers:
+# ...
+#            imagePullPolicy: IfNotPresent
+# -          command: [quorate, run, --config, /etc/quorate/vcluster.yaml]
+# +          command: [quorate, run, --config, /etc/quorate/vcluster.yaml, --, quorate, control-plane, request, /run/control-plane]
+#            # kubectl quorate status shows the last line of an agent that cannot start.
+# ...
+#                readOnly: true
+# +            - name: control-plane
+# +              mountPath: /run/control-plane
+# +        # Runs as another user and without the data volume, the token or the agent's socket, in case it is compromised.
+# +        # The agent decides when it runs and gives it a client certificate for etcd.
+# +        - name: control-plane
+# +          image: "localhost/quorate:0.1.0"
+# +          imagePullPolicy: IfNotPresent
+# +          command:
+# +            - quorate
+# +            - control-plane
+# +            - serve
+# +            - /data/pki/etcd
+# +            - --
+# +            - kube-apiserver
+# +            - --secure-port=8443
+# +            - --advertise-address=$(POD_IP)
+# +          env:
+# +            - name: QUORATE_ETCD_ENDPOINT
+# +              value: https://127.0.0.1:2379
+# +            - name: QUORATE_ETCD_CA
+# +              value: /data/pki/etcd/ca.crt
+# +            - name: QUORATE_ETCD_CERT
+# +              value: /data/pki/etcd/client.crt
+# +            - name: QUORATE_ETCD_KEY
+# +              value: /data/pki/etcd/client.key
+# +            - name: POD_IP
+# +              valueFrom:
+# +                fieldRef:
+# +                  fieldPath: status.podIP
+# +            - name: POD_NAME
+# +              valueFrom:
+# +                fieldRef:
+# +                  fieldPath: metadata.name
+# +            - name: POD_NAMESPACE
+# +              valueFrom:
+# +                fieldRef:
+# +                  fieldPath: metadata.namespace
+# +            - name: POD_UID
+# +              valueFrom:
+# +                fieldRef:
+# +                  fieldPath: metadata.uid
+# +            - name: LOG_LEVEL
+# +              value: "2"
+# +            - name: TOKEN
+# +              valueFrom:
+# +                secretKeyRef:
+# +                  key: token
+# +                  name: token
+# +          ports:
+# +            - name: api
+# +              containerPort: 8443
+# +          resources:
+# +            requests:
+# +              memory: 512Mi
+# +          securityContext:
+# +            allowPrivilegeEscalation: false
+# +            capabilities:
+# +              drop:
+# +              - ALL
+# +            readOnlyRootFilesystem: true
+# +            runAsGroup: 65533
+# +            runAsUser: 2000
+# +          volumeMounts:
+# +            - name: control-plane
+# +              mountPath: /data/pki/etcd
+# +              readOnly: true
+# +            - name: control-plane-tmp
+# +              mountPath: /tmp
+# +            - mountPath: /extra
+# +              name: extra
+#        volumes:
+# ...
+#                    items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+# +        - name: control-plane
+# +          emptyDir:
+# +            medium: Memory
+# +            sizeLimit: 1Mi
+# +        - name: control-plane-tmp
+# +          emptyDir: {}
+# +        - emptyDir: {}
+# +          name: extra
 ---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
@@ -540,438 +578,6 @@ data:
       }
      ]
     }
----
-# Source: quorate/templates/rbac.yaml
-# The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-rules:
-  # The desired replica count and the pod management policy.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames: [q]
-    verbs: [get]
-  # The cluster record.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [q-record]
-    verbs: [get, list, watch, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    verbs: [create]
-  # The Lease that lets one agent at a time change the membership.
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    resourceNames: [q-authority]
-    verbs: [get, update]
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [create]
-  # Events about what the agents do.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
-  # The conditions that each agent sets on its pod.
-  - apiGroups: [""]
-    resources: [pods/status]
-    resourceNames:
-      - q-0
-      - q-1
-      - q-2
-      - q-3
-      - q-4
-      - q-5
-      - q-6
-      - q-7
-      - q-8
-    verbs: [patch]
-  # The CA that signs etcd's certificates. In a CA rotation, the agents change it.
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: [q-etcd-certs]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [create]
-  # The certificates of quorate.clients.
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames:
-      - q-client-vcluster
-    verbs: [get, update]
----
-# Source: quorate/templates/rbac.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: q
-subjects:
-  - kind: ServiceAccount
-    name: q
-    namespace: ns
----
-# Source: quorate/templates/services.yaml
-# Publishes each pod in DNS before it is ready, because members must find each other to become ready.
-apiVersion: v1
-kind: Service
-metadata:
-  name: q-headless
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-    app.kubernetes.io/component: members
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/component: agent
-    release: q
-  ports:
-    - name: client
-      port: 2379
-      targetPort: client
-    - name: peer
-      port: 2380
-      targetPort: peer
-    - name: metrics
-      port: 2381
-      targetPort: metrics
-    - name: agent
-      port: 2382
-      targetPort: agent
----
-# Source: quorate/templates/services.yaml
-# For clients: routes only to ready replicas.
-apiVersion: v1
-kind: Service
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-    app.kubernetes.io/component: clients
-spec:
-  selector:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/component: agent
-    release: q
-  ports:
-    - name: client
-      port: 2379
-      targetPort: client
-    - name: api
-      port: 8443
-      targetPort: api
----
-# Source: quorate/templates/statefulset.yaml
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: q
-  namespace: ns
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-    app.kubernetes.io/component: agent
-spec:
-  replicas: 5
-  serviceName: q-headless
-  podManagementPolicy: Parallel
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: quorate
-      app.kubernetes.io/instance: q
-      app.kubernetes.io/component: agent
-      release: q
-  persistentVolumeClaimRetentionPolicy:
-    whenDeleted: Retain
-    whenScaled: Retain
-  volumeClaimTemplates:
-    - metadata:
-        name: data
-      spec:
-        accessModes:
-          - ReadWriteOnce
-        resources:
-          requests:
-            storage: 5Gi
-  template:
-    metadata:
-      labels:
-        app.kubernetes.io/name: quorate
-        app.kubernetes.io/instance: q
-        app.kubernetes.io/component: agent
-        release: q
-      annotations:
-        checksum/config: db0dd0df09599532
-        kubectl.kubernetes.io/default-container: quorate
-    spec:
-      serviceAccountName: q
-      # Only the agent's container mounts the ServiceAccount token (see below).
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      # A pod that is asked to end serves until the quorum can spare it. Usually that takes seconds.
-      terminationGracePeriodSeconds: 3600
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: quorate
-                    app.kubernetes.io/instance: q
-                    app.kubernetes.io/component: agent
-                    release: q
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: quorate
-              app.kubernetes.io/instance: q
-              app.kubernetes.io/component: agent
-              release: q
-      securityContext:
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        runAsGroup: 65532
-        runAsNonRoot: true
-        runAsUser: 65532
-        seccompProfile:
-          type: RuntimeDefault
-      initContainers:
-        - image: localhost/first:1
-          name: first
-      containers:
-        - name: quorate
-          image: "localhost/quorate:0.1.0"
-          imagePullPolicy: IfNotPresent
-          command: [quorate, run, --config, /etc/quorate/vcluster.yaml, --, quorate, control-plane, request, /run/control-plane]
-          # kubectl quorate status shows the last line of an agent that cannot start.
-          terminationMessagePolicy: FallbackToLogsOnError
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
-            - name: POD_UID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.uid
-            - name: QUORATE_SERVICE
-              value: q-headless
-            # The agent derives etcd's quota from it.
-            - name: QUORATE_VOLUME_SIZE
-              value: "5Gi"
-            # For etcdctl in this container.
-            - name: ETCDCTL_CACERT
-              value: /data/pki/etcd/ca.crt
-            - name: ETCDCTL_CERT
-              value: /data/pki/etcd/client.crt
-            - name: ETCDCTL_KEY
-              value: /data/pki/etcd/client.key
-          ports:
-            - name: client
-              containerPort: 2379
-            - name: peer
-              containerPort: 2380
-            - name: metrics
-              containerPort: 2381
-            - name: agent
-              containerPort: 2382
-          startupProbe:
-            httpGet:
-              path: /startupz
-              port: metrics
-            periodSeconds: 1
-            timeoutSeconds: 3
-            failureThreshold: 600
-            terminationGracePeriodSeconds: 60
-          livenessProbe:
-            httpGet:
-              path: /livez
-              port: metrics
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-            terminationGracePeriodSeconds: 60
-          readinessProbe:
-            httpGet:
-              path: /readyz
-              port: metrics
-            periodSeconds: 1
-            timeoutSeconds: 3
-            failureThreshold: 3
-          resources:
-            limits:
-              memory: 4Gi
-            requests:
-              cpu: 100m
-              memory: 256Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-              - ALL
-            readOnlyRootFilesystem: true
-          volumeMounts:
-            - name: data
-              mountPath: /data
-            - name: config
-              mountPath: /etc/quorate
-              readOnly: true
-            - name: run
-              mountPath: /run/quorate
-            - name: tmp
-              mountPath: /tmp
-            - name: backup-credentials
-              mountPath: /run/backup-credentials
-            - name: account
-              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
-              readOnly: true
-            - name: control-plane
-              mountPath: /run/control-plane
-        # Runs as another user and without the data volume, the token or the agent's socket, in case it is compromised.
-        # The agent decides when it runs and gives it a client certificate for etcd.
-        - name: control-plane
-          image: "localhost/quorate:0.1.0"
-          imagePullPolicy: IfNotPresent
-          command:
-            - quorate
-            - control-plane
-            - serve
-            - /data/pki/etcd
-            - --
-            - kube-apiserver
-            - --secure-port=8443
-            - --advertise-address=$(POD_IP)
-          env:
-            - name: QUORATE_ETCD_ENDPOINT
-              value: https://127.0.0.1:2379
-            - name: QUORATE_ETCD_CA
-              value: /data/pki/etcd/ca.crt
-            - name: QUORATE_ETCD_CERT
-              value: /data/pki/etcd/client.crt
-            - name: QUORATE_ETCD_KEY
-              value: /data/pki/etcd/client.key
-            - name: POD_IP
-              valueFrom:
-                fieldRef:
-                  fieldPath: status.podIP
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
-            - name: POD_UID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.uid
-            - name: LOG_LEVEL
-              value: "2"
-            - name: TOKEN
-              valueFrom:
-                secretKeyRef:
-                  key: token
-                  name: token
-          ports:
-            - name: api
-              containerPort: 8443
-          resources:
-            requests:
-              memory: 512Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-              - ALL
-            readOnlyRootFilesystem: true
-            runAsGroup: 65533
-            runAsUser: 2000
-          volumeMounts:
-            - name: control-plane
-              mountPath: /data/pki/etcd
-              readOnly: true
-            - name: control-plane-tmp
-              mountPath: /tmp
-            - mountPath: /extra
-              name: extra
-      volumes:
-        - name: config
-          configMap:
-            name: q-config
-        - name: run
-          emptyDir: {}
-        - name: tmp
-          emptyDir: {}
-        # The agent copies the Secret of quorate.backup.credentials here, so that naming one restarts no pod.
-        - name: backup-credentials
-          emptyDir:
-            medium: Memory
-            sizeLimit: 4Mi
-        - name: account
-          projected:
-            sources:
-              - serviceAccountToken:
-                  path: token
-                  expirationSeconds: 3607
-              - configMap:
-                  name: kube-root-ca.crt
-                  items: [{key: ca.crt, path: ca.crt}]
-              - downwardAPI:
-                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
-        - name: control-plane
-          emptyDir:
-            medium: Memory
-            sizeLimit: 1Mi
-        - name: control-plane-tmp
-          emptyDir: {}
-        - emptyDir: {}
-          name: extra
 ---
 # Source: quorate/templates/monitoring/rules.yaml
 apiVersion: monitoring.coreos.com/v1
