@@ -117,6 +117,7 @@ class Agent {
         const auto running = outbox_.find_running_etcd();
         if (!running) return fail(running.error(), exit_failed);
         post(AgentStarted{settings_, random_number(), random_uuid(), *running});
+        if (config_.restore.request) post(OperationRequested{*config_.restore.request});
         if (auto watched = feed_.start(); !watched) return fail(watched.error(), exit_failed);
         if (auto served = reporter_.start(); !served) return fail(served.error(), exit_failed);
         stop_.listen();

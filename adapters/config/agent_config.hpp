@@ -12,6 +12,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/config/backup_settings.hpp"
 #include "adapters/config/paths.hpp"
+#include "core/model/operation.hpp"
 #include "core/model/policy.hpp"
 #include "core/rules/backoff.hpp"
 
@@ -58,6 +59,8 @@ struct RestoreSpec {
     std::string begins_with = {};                      // Settings::begins_with
     // The folder of the staged source that a cluster begins with. Empty: `program` fetches it.
     std::filesystem::path beginning = {};
+    std::vector<std::string> arguments = {};  // that tell `program` where to fetch it
+    std::optional<Operation> request = {};    // that the agent is handed when it starts
 };
 
 // The configuration of a rolling restart (core/model/operation.hpp), whose content the place keeps.

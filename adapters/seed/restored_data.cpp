@@ -22,6 +22,11 @@ fs::path restoring_folder(const disk::Volume& volume) {
     return disk::workplace(volume) / "restoring";
 }
 
+// remove_tree() needs the folder around it.
+Result<void> remove_if_present(const fs::path& path) {
+    return present(path) ? remove_tree(path) : Result<void>();
+}
+
 struct RestorePaths {
     RestorePaths(const disk::Volume& volume, OperationId id)
         : upload(uploads_folder(volume) / folder_name(id)),
@@ -49,7 +54,7 @@ Result<StagedSource> take_source(const PreparationJob& job, const RestorePaths& 
         QUORATE_TRY(move_durably(paths.upload, paths.source));
     } else if (job.is_beginning && !is_staged(paths.source)) {
         const Staging staging = QUORATE_TRY(Staging::begin_in(paths.source));
-        QUORATE_TRY(fetch(staging, job.seed));
+        QUORATE_TRY(fetch(staging));
     }
     return read_staged_source(paths.source);
 }
@@ -99,7 +104,7 @@ Result<void> prepare_anew(const PreparationJob& job, const RestorePaths& paths,
     for (const std::string& name : QUORATE_TRY(names_in(all)))
         if (all / name != paths.work) QUORATE_TRY(remove_tree(all / name));
     for (const fs::path& of_killed_attempt : {paths.scratch, paths.restored})
-        QUORATE_TRY(remove_tree(of_killed_attempt));
+        QUORATE_TRY(remove_if_present(of_killed_attempt));
     QUORATE_TRY(make_directory(paths.work));
     const StagedSource source = QUORATE_TRY(take_source(job, paths, fetch));
     QUORATE_TRY(make_restored_data(job, paths, source));
@@ -126,7 +131,10 @@ std::string to_text(const PreparationJob& job) {
                                  {"etcd_version", {version.major, version.minor, version.patch}},
                                  {"log", job.log},
                                  {"is_beginning", job.is_beginning},
-                                 {"beginning", job.beginning}};
+                                 {"beginning", job.beginning},
+                                 {"former",
+                                  {job.former.lineage.value, job.former.epoch.value,
+                                   job.former.timeline.value, job.former.name}}};
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -134,6 +142,7 @@ Result<PreparationJob> parse_preparation_job(const std::string& text) {
     const auto json = nlohmann::json::parse(text, nullptr, false);
     try {
         const nlohmann::json& version = json.at("etcd_version");
+        const nlohmann::json& former = json.at("former");
         return PreparationJob{
             {OperationId{json.at("operation")}, Lineage{json.at("lineage")},
              Epoch{json.at("epoch")}, json.at("token"), json.at("name"), json.at("peer_url"),
@@ -143,7 +152,8 @@ Result<PreparationJob> parse_preparation_job(const std::string& text) {
             Version{version.at(0), version.at(1), version.at(2)},
             json.at("log").get<std::string>(),
             json.at("is_beginning"),
-            json.at("beginning").get<std::string>()};
+            json.at("beginning").get<std::string>(),
+            {Lineage{former.at(0)}, Epoch{former.at(1)}, ClusterId{former.at(2)}, former.at(3)}};
     } catch (const nlohmann::json::exception&) {
         return refused("is not the job of an agent; use quorate restore plan", "--job");
     }
@@ -155,8 +165,8 @@ Result<void> prepare_data(const PreparationJob& job, const FetchBeginning& fetch
         if (auto made = prepare_anew(job, paths, fetch); !made)
             return tl::unexpected(with_advice(made.error(), job.seed.volume));
     // The member that still serves may need the room.
-    QUORATE_TRY(remove_tree(paths.scratch));
-    return remove_tree(paths.source);
+    QUORATE_TRY(remove_if_present(paths.scratch));
+    return remove_if_present(paths.source);
 }
 
 Result<bool> install_data(const disk::Volume& volume, const InstallData& command) {
@@ -174,9 +184,10 @@ Result<bool> install_data(const disk::Volume& volume, const InstallData& command
 Result<void> discard_prepared_data(const disk::Volume& volume, OperationId id,
                                    const fs::path& beginning) {
     const RestorePaths paths(volume, id);
-    if (!beginning.empty() && present(paths.installed_mark)) QUORATE_TRY(remove_tree(beginning));
-    QUORATE_TRY(remove_tree(paths.upload));
-    return remove_tree(paths.work);
+    if (!beginning.empty() && present(paths.installed_mark))
+        QUORATE_TRY(remove_if_present(beginning));
+    QUORATE_TRY(remove_if_present(paths.upload));
+    return remove_if_present(paths.work);
 }
 
 Result<void> delete_abandoned_restores(const disk::Volume& volume, OperationId running, Span age) {

@@ -25,6 +25,7 @@ struct PreparationJob {
     std::filesystem::path log;             // of etcd's restore tool
     bool is_beginning = false;             // the restore is that of Settings::begins_with
     std::filesystem::path beginning = {};  // as in RestoreSpec
+    BackupOwner former = {};  // the cluster until now, without its signer; empty: there is none
 };
 
 // One line of JSON, for the process that does the job.
@@ -32,7 +33,7 @@ std::string to_text(const PreparationJob& job);
 Result<PreparationJob> parse_preparation_job(const std::string& text);
 
 // Writes the source of a beginning that was not staged before, and commits it.
-using FetchBeginning = std::function<Result<void>(const Staging&, const Seed&)>;
+using FetchBeginning = std::function<Result<void>(const Staging&)>;
 
 // Takes minutes for a large store. Refused, or a full disk: another attempt would fail too.
 Result<void> prepare_data(const PreparationJob& job, const FetchBeginning& fetch);

@@ -48,7 +48,7 @@ void Restorer::prepare(CommandId id, const PrepareData& command) {
     stop_preparation();
     const RestoreSpec& restore = config_.restore;
     const auto record = hooks_.record();
-    const PreparationJob job{
+    PreparationJob job{
         command,
         {volume_, quota_in_force(config_.extra_arguments), config_.tls},
         config_.etcd,
@@ -57,9 +57,12 @@ void Restorer::prepare(CommandId id, const PrepareData& command) {
         !restore.begins_with.empty() && record && record->operation &&
             record->operation->title == restore.begins_with.substr(0, limits::detail_max),
         restore.beginning};
+    if (record && is_founded(*record))
+        job.former = {record->lineage, record->epoch, record->cluster_id, config_.home};
     process::Spec spec;
     spec.program = restore.program;
     spec.arguments = {"restore", "prepare", "--job", to_text(job)};
+    spec.arguments.insert(spec.arguments.end(), restore.arguments.begin(), restore.arguments.end());
     // The source of a beginning, and the key of its store, may be named there.
     for (char** variable = ::environ; *variable != nullptr; ++variable)
         spec.environment.emplace_back(*variable);

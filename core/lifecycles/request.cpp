@@ -62,11 +62,26 @@ bool it_is_too_late(const State& state) {
 bool restore_is_running(const State& state) { return running_restore(state.facts) != nullptr; }
 bool rollout_is_running(const State& state) { return running_rollout(state.facts) != nullptr; }
 
-// The evidence is the same as for founding an empty cluster (R04). After a restore that failed,
-// the next attempt waits; after one that a person cancelled, there is none in this life.
+// A replica that finds its volume empty gives up its claim in the record.
+bool all_volumes_are_lost(const State& state) {
+    const Facts& facts = state.facts;
+    const ReplicaPhase phase = state.replica.phase;
+    if (facts.settings.self != Ordinal{0} || !facts.record || !is_founded(*facts.record) ||
+        !facts.desired || facts.desired->replicas == 0 || some_member_serves(facts) ||
+        (phase != ReplicaPhase::parked && phase != ReplicaPhase::awaiting_admission) ||
+        !facts.disk || facts.disk->shape != DiskShape::empty)
+        return false;
+    for (const auto& [ordinal, entry] : facts.record->replicas)
+        if (ordinal != Ordinal{0} && entry.claim == VolumeClaim::holding) return false;
+    return true;
+}
+// For a new cluster, the evidence is the same as for founding an empty one (R04). After a restore
+// that failed, the next attempt waits; after one that a person cancelled, there is none in this
+// life.
 bool cluster_is_to_begin_with_data(const State& state) {
     const Facts& facts = state.facts;
-    if (facts.settings.begins_with.empty() || !cluster_may_begin(state) ||
+    if (facts.settings.begins_with.empty() ||
+        !(cluster_may_begin(state) || all_volumes_are_lost(state)) ||
         running_operation(facts) != nullptr || cannot_write(state))
         return false;
     if (!facts.record->operation) return true;
@@ -137,7 +152,7 @@ constexpr Rule<RequestState> rules[] = {
     {O02,  idle,       cancellation_is_new,           take_cancellation,   cancelling,
            "a person has asked to cancel the operation"},
     {O03,  idle,       cluster_is_to_begin_with_data, request_restore,     idle,
-           "there is no cluster yet, and it is to begin with a restore; writes that to the record"},
+           "no volume has data, and the cluster is to begin with a restore; writes that to the record"},
 
     {O04,  recording,  request_is_recorded,           rest,                idle,
            "the operation is in the record; it no longer needs its command"},

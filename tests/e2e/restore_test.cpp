@@ -1,5 +1,5 @@
 // A running cluster goes back to a snapshot: what the plan says happens, today's data is set aside,
-// and wherever the command is killed, either the old or the restored content comes back.
+// and wherever its command or an agent is killed, all replicas end with one content or the other.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -8,7 +8,7 @@
 #include <random>
 #include <thread>
 
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/seed/private_etcd.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
@@ -25,14 +25,23 @@ class Restore : public Lifecycle {
         return found == nullptr ? "no answer" : found->value_or("none");
     }
     // Three objects are in the snapshot; then one is changed, one deleted, and another made.
-    void begin(int replicas) {
-        form({.replicas = replicas, .policy = "parallel", .set = {}});
+    void begin(int replicas, const std::string& policy = "parallel") {
+        form({.replicas = replicas, .policy = policy, .set = {}, .lone_etcd = true});
+        wrap_restore_tool();
         stop_writing_and_settle(replicas);
         for (const char* pod : {"a", "b", "c"})
             put(std::string("/registry/pods/") + pod, "then");
         fs::create_directory(store);
         ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);
         change_objects();
+    }
+    // While the file `held` exists, etcd's tool waits, and so the restore stays open.
+    void wrap_restore_tool() {
+        const auto tool = agent::restore_tool(etcd_release()->etcd, etcd_release()->version);
+        const fs::path wrapper = cluster().etcd().parent_path() / "etcdutl";
+        std::ofstream(wrapper) << "#!/bin/sh\nwhile [ -e " << held
+                               << " ]; do sleep 0.05; done\nexec " << tool.value() << " \"$@\"\n";
+        fs::permissions(wrapper, fs::perms::owner_all);
     }
     void change_objects() {
         put("/registry/pods/a", "now");
@@ -47,6 +56,27 @@ class Restore : public Lifecycle {
     Ran apply(const std::string& token) {
         return cluster().command({"restore", "apply", "--token", token});
     }
+    Cluster::Words apply_words(const std::string& token) {
+        return {quorate_binary(),         "restore", "apply", "--token", token, "--dir",
+                cluster().layout().root()};
+    }
+    bool restore_runs() {
+        const auto operation = cluster().record().operation;
+        return operation && !has_ended(*operation);
+    }
+    void await_request() {
+        cluster().await("the request in the record", [&] { return restore_runs(); });
+    }
+    void await_end(int replicas) {
+        cluster().await("the end of the restore", [&] { return !restore_runs(); });
+        cluster().await_steady(replicas);
+    }
+    void await_no_copies() {
+        cluster().await("the deletion of the copies", [&] {
+            return fs::is_empty(cluster().volume(0) / "restoring") &&
+                   fs::is_empty(cluster().volume(0) / "restore-uploads");
+        });
+    }
     void expect_restored() {
         EXPECT_EQ(get("/registry/pods/a"), "then");
         EXPECT_EQ(get("/registry/pods/b"), "then");
@@ -60,6 +90,7 @@ class Restore : public Lifecycle {
 
     const test::TempDir dir;
     const fs::path store = dir / "store";
+    const fs::path held = dir / "held";
 };
 
 TEST_F(Restore, DoesWhatItsPlanSays) {
@@ -85,7 +116,8 @@ TEST_F(Restore, DoesWhatItsPlanSays) {
     EXPECT_TRUE(cluster().has_set_aside(0, "replaced-by-restore"));
     for (const int other : {1, 2})
         EXPECT_FALSE(cluster().set_aside(other).empty()) << "today's data of replica " << other;
-    EXPECT_EQ(apply(shown["token"]).status, 2) << "the plan is carried out";
+    EXPECT_EQ(apply(shown["token"]).status, 5) << "the plan is carried out";
+    await_no_copies();
 }
 
 // The db that was set aside lacks the checksum of a snapshot.
@@ -102,86 +134,160 @@ TEST_F(Restore, CanBeUndoneWithTheDataThatItSetAside) {
     expect_today();
 }
 
-// Killed while the cluster is paused: it can go on as it was, or be restored after all.
-TEST_F(Restore, ThatIsKilledCanBeGivenUpOrRepeated) {
+TEST_F(Restore, EndsWithoutItsCommandAlsoWhenItsSeedIsKilled) {
     begin(3);
-    const std::string token = plan()["token"];
-    Process killed({quorate_binary(), "restore", "apply", "--token", token, "--dir",
-                    cluster().layout().root()},
-                   dir / "apply.log");
-    ASSERT_TRUE(test::eventually(
-        [&] {
-            const auto desired = machine::read_desired(cluster().layout().desired());
-            return desired && *desired && (*desired)->replicas == 0;
-        },
-        std::chrono::milliseconds(1)));
+    std::ofstream{held};
+    Process killed(apply_words(plan()["token"]), dir / "apply.log");
+    await_request();
     killed.kill();
-    const nlohmann::json seen = cluster().status()["interrupted"];
-    EXPECT_NE(seen["reached"].get<std::string>().find("paused"), std::string::npos) << seen;
-    cluster().await("the end of the agents", [&] {
-        return cluster().agent_pid(0) == 0 && cluster().agent_pid(1) == 0 &&
-               cluster().agent_pid(2) == 0;
-    });
-    cluster().scale(3);
-    cluster().await_steady(3);
-    expect_today();
-
-    const Ran done = type(seen["go_on"]);
-    ASSERT_EQ(done.status, 0) << done.err;
+    cluster().kill_agent(0);
+    fs::remove(held);
+    await_end(3);
     expect_restored();
-    EXPECT_TRUE(cluster().status()["interrupted"].is_null());
 }
 
-struct LongRestore : Restore {};  // only `tools/test --long`: as one kill
-
-TEST_F(LongRestore, WhereverItIsKilledBringsOneContentOrTheOther) {
+TEST_F(Restore, IsOnlyWatchedWhenItsCommandIsRepeated) {
     begin(1);
-    const auto began = std::chrono::steady_clock::now();
-    ASSERT_EQ(apply(plan()["token"]).status, 0);
-    const std::chrono::duration<double> whole = std::chrono::steady_clock::now() - began;
-    std::mt19937 random{std::random_device{}()};
-    std::uniform_real_distribution<> part(0, 1);
-    for (int round = 0; round < 60; ++round) {
-        change_objects();
-        const std::string token = plan()["token"];
-        const auto moment = whole * part(random);
-        SCOPED_TRACE("killed after " + std::to_string(moment.count()) + " s");
-        Process killed({quorate_binary(), "restore", "apply", "--token", token, "--dir",
-                        cluster().layout().root()},
-                       dir / "apply.log");
-        std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
-        killed.kill();
-        const nlohmann::json seen = cluster().status()["interrupted"];
-        const bool gives_up = seen.is_object() && round % 2 == 0 && seen["go_back"] != "";
-        if (seen.is_object()) {
-            SCOPED_TRACE(seen);
-            const Ran typed = type(seen[gives_up ? "go_back" : "go_on"]);
-            EXPECT_EQ(typed.status, 0) << typed.err;
-        }
-        cluster().await_steady(1);
-        EXPECT_TRUE(cluster().status()["interrupted"].is_null());
-        // Without an interrupted restore it had not begun, or was over but for the start.
-        if (gives_up || (seen.is_null() && get("/registry/pods/a") == "now"))
-            expect_today();
-        else
-            expect_restored();
-        if (HasFailure()) return;
-    }
+    std::ofstream{held};
+    const std::string token = plan()["token"];
+    Process first(apply_words(token), dir / "first.log");
+    await_request();
+    Process second(apply_words(token), dir / "second.log");
+    cluster().await("the second command to watch", [&] {
+        return text_of(dir / "second.log").find("running already") != std::string::npos;
+    });
+    fs::remove(held);
+    await_end(1);
+    EXPECT_EQ(cluster().record().epoch, Epoch{2});
 }
 
-// The machine stopped while the data of replica 0 was being replaced.
-TEST_F(Restore, OfStoppedReplicasIsRepeatedBeforeTheyStart) {
-    begin(3);
+TEST_F(Restore, ThatIsAbortedLeavesTodaysDataAndCanBeRepeated) {
+    begin(1);
+    std::ofstream{held};
     const std::string token = plan()["token"];
-    cluster().stop_all();
-    std::ofstream(cluster().layout().cluster() / "from-snapshot");
-    const Ran up = run({quorate_binary(), "up", "--detach", "--dir", cluster().layout().root()});
-    EXPECT_EQ(up.status, 2);
-    EXPECT_NE(up.err.find("quorate restore apply --token " + token), std::string::npos) << up.err;
+    Process watching(apply_words(token), dir / "apply.log");
+    await_request();
+    const Ran aborted = cluster().command({"abort"});
+    ASSERT_EQ(aborted.status, 0) << aborted.err;
+    await_no_copies();
+    expect_today();
+    fs::remove(held);
     const Ran done = apply(token);
     ASSERT_EQ(done.status, 0) << done.err;
-    cluster().start();
+    expect_restored();
+}
+
+TEST_F(Restore, IsRefusedWhileNoAgentIsMeantToRun) {
+    begin(1);
+    const std::string token = plan()["token"];
+    cluster().scale(0);
+    const Ran paused = apply(token);
+    EXPECT_EQ(paused.status, 5);
+    EXPECT_NE(paused.err.find("paused"), std::string::npos) << paused.err;
+    cluster().stop_all();
+    const Ran stopped = apply(token);
+    EXPECT_EQ(stopped.status, 3);
+    EXPECT_NE(stopped.err.find("quorate up"), std::string::npos) << stopped.err;
+}
+
+class LongRestore : public Restore {
+  protected:
+    // Calls `disturb` at 20 random moments, each of another restore of three replicas.
+    void at_random_moments(const std::function<void(Process& command, int replica)>& disturb) {
+        begin(3);
+        const auto began = std::chrono::steady_clock::now();
+        ASSERT_EQ(apply(plan()["token"]).status, 0);
+        const std::chrono::duration<double> whole = std::chrono::steady_clock::now() - began;
+        std::mt19937 random{std::random_device{}()};
+        for (int round = 0; round < 20 && !HasFailure(); ++round) {
+            change_objects();
+            const ClusterRecord before = cluster().record();
+            // Most steps are at the beginning; the rest of the time, learners join.
+            const double part = std::uniform_real_distribution<>(0, 1)(random);
+            const auto moment = whole * part * part * part;
+            const int replica = round % 2 == 0 ? 0 : 1 + round / 2 % 2;
+            SCOPED_TRACE(testing::Message()
+                         << "after " << moment.count() << " s, replica " << replica);
+            Process command(apply_words(plan()["token"]), dir / "apply.log");
+            std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
+            disturb(command, replica);
+            cluster().put("/barrier", "");  // gives a request that is on its way time to arrive
+            await_end(3);
+            expect_one_content(before);
+        }
+    }
+    void expect_one_content(const ClusterRecord& before) {
+        const ClusterRecord after = cluster().record();
+        const bool was_accepted = after.operation->id != before.operation->id;
+        EXPECT_EQ(after.operation->stage, OperationStage::done) << after.operation->failure;
+        EXPECT_EQ(after.epoch.value, before.epoch.value + (was_accepted ? 1 : 0));
+        for (const int replica : {0, 1, 2})
+            EXPECT_EQ(std::get<std::optional<std::string>>(
+                          cluster().client(replica)->get("/registry/pods/a", seconds(30))),
+                      was_accepted ? "then" : "now");
+    }
+    void restore_without_quorum(int replicas) {
+        const nlohmann::json shown = plan();
+        EXPECT_EQ(shown["without_quorum"], true);
+        const Ran done = apply(shown["token"]);
+        ASSERT_EQ(done.status, 0) << done.err << cluster().picture();
+        cluster().await_steady(replicas);
+        expect_restored();
+    }
+};
+
+TEST_F(LongRestore, EndsByItselfWhereverItsCommandIsKilled) {
+    at_random_moments([](Process& command, int) { command.kill(); });
+}
+
+TEST_F(LongRestore, EndsByItselfWhereverAnAgentIsKilled) {
+    at_random_moments([&](Process& command, int replica) {
+        cluster().signal_agent(replica, SIGKILL);
+        EXPECT_EQ(command.await_exit(), 0) << text_of(dir / "apply.log");
+    });
+}
+
+TEST_F(LongRestore, RepairsAClusterThatHasLostAllVolumes) {
+    begin(3, "ordered");
+    cluster().while_dead({0, 1, 2}, [&] {
+        for (const int replica : {0, 1, 2})
+            fs::remove_all(cluster().volume(replica));
+    });
+    cluster().await_parked();
+    restore_without_quorum(3);
+}
+
+TEST_F(LongRestore, RepairsAClusterThatHasLostItsDataAndItsRecord) {
+    begin(1);
+    cluster().while_dead({0}, [&] {
+        fs::remove(cluster().layout().record());
+        fs::remove(cluster().volume(0) / "identity");
+        fs::remove_all(cluster().volume(0) / "journal");
+    });
+    cluster().await_parked();
+    restore_without_quorum(1);
+}
+
+TEST_F(LongRestore, GoesOnWithoutAMajorityThatIsSilent) {
+    begin(3);
+    const std::vector<pid_t> silent = cluster().suspend({0, 1});
+    cluster().await("quorum-lost");
+    Process command(apply_words(plan()["token"]), dir / "apply.log");
+    cluster().await("the next epoch", [&] { return cluster().record().epoch == Epoch{2}; });
+    for (const pid_t pid : silent)
+        ::kill(pid, SIGCONT);
     cluster().await_steady(3);
+    expect_restored();
+}
+
+TEST_F(LongRestore, BeginsASmallerClusterAfterAllVolumesWereLost) {
+    begin(3);
+    cluster().stop_all();
+    for (const int replica : {0, 1, 2})
+        fs::remove_all(cluster().volume(replica));
+    cluster().use_replicas(1);
+    cluster().start({"--from", store});
+    cluster().await_steady(1);
     expect_restored();
 }
 

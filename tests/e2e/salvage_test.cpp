@@ -171,8 +171,7 @@ TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
             EXPECT_TRUE(disk::bytes_of(kept / "wal" / segment(0).filename()) == log);
         }
     }
-    EXPECT_FALSE(fs::exists(cluster->layout().cluster() / "salvaged.db"));
-    EXPECT_THAT(recover({"apply", "--token", made["token"]}).err, HasSubstr("is serving"));
+    EXPECT_THAT(recover({"apply", "--token", made["token"]}).err, HasSubstr("carried out already"));
 }
 
 TEST_F(LongSalvage, BadBlocksBeforeTheDatabasesLoseNothingAndASecondSalvageWorksToo) {
@@ -281,29 +280,16 @@ TEST_F(LongSalvage, TheClustersOwnBackupIsRankedWithoutAnOption) {
     EXPECT_EQ(keys_served(), written);
 }
 
-TEST_F(LongSalvage, AKilledApplyIsRepeatedWithItsToken) {
+TEST_F(LongSalvage, GoesOnWhenItsCommandIsKilled) {
     form();
     write(30);
     after_power_cut([&](int replica) { lose_log(replica); });
     const std::string token = plan()["token"];
-    for (const std::string step : {"preparing the data", "pausing the cluster"}) {
-        const fs::path log = dir / step;
-        Process apply({quorate_binary(), "recover", "apply", "--token", token, "--dir",
-                       cluster->layout().root()},
-                      log);
-        ASSERT_TRUE(eventually(
-            [&] {
-                return text_of(log).find(step) != std::string::npos &&
-                       (step != "pausing the cluster" || cluster->status()["desired"] == 0);
-            },
-            std::chrono::milliseconds(2)))
-            << text_of(log);
-        apply.kill();
-        EXPECT_THAT(cluster->command({"status"}).out,
-                    HasSubstr("to continue: quorate recover apply --token " + token));
-    }
-    const Ran again = recover({"apply", "--token", token});
-    ASSERT_EQ(again.status, 0) << again.err;
+    Process apply(
+        {quorate_binary(), "recover", "apply", "--token", token, "--dir", cluster->layout().root()},
+        dir / "apply.log");
+    cluster->await("the request", [&] { return cluster->record().operation.has_value(); });
+    apply.kill();
     cluster->await_steady(3);
     EXPECT_EQ(keys_served(), written);
 }

@@ -253,7 +253,7 @@ with tarfile.open(sys.argv[2], "w:gz") as archive:
     EXPECT_GE(client->status(seconds(10)).revision.value, 8'000'000);
 }
 
-// A start that was killed leaves data without a record. Neither is used before it is repeated.
+// `up --from` was killed while it read the snapshot. No empty cluster begins instead.
 TEST_P(SnapshotsOfOneRelease, AreBegunWithAgainAfterAKill) {
     form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
@@ -262,14 +262,16 @@ TEST_P(SnapshotsOfOneRelease, AreBegunWithAgainAfterAKill) {
         std::holds_alternative<Bytes>(cluster().serving_client()->snapshot(plain, seconds(30))));
     cluster().stop_all();
     fs::remove(cluster().layout().record());
-    std::ofstream(cluster().layout().cluster() / "from-snapshot");
+    fs::remove_all(cluster().volume(0));
+    fs::create_directory(cluster().layout().cluster() / "beginning");
     const Ran without =
         run({quorate_binary(), "up", "--detach", "--dir", cluster().layout().root()});
     EXPECT_EQ(without.status, 2);
     EXPECT_NE(without.err.find("--from"), std::string::npos) << without.err;
     cluster().start({"--from", plain});
     cluster().await_steady(1);
-    EXPECT_TRUE(cluster().has_set_aside(0, "interrupted-restore"));
+    cluster().await("the deletion of the source",
+                    [&] { return !fs::exists(cluster().layout().cluster() / "beginning"); });
 }
 
 // Two of three are lost for good, so no member serves. What the third one has is in its log.

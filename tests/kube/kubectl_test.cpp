@@ -414,35 +414,35 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     EXPECT_EQ(cluster().record().epoch, Epoch{3});
 }
 
-// Another program sets the replicas back as soon as they are 0, as the self-heal of Argo CD does.
-TEST_F(Kubectl, ARestoreThatFailedDoesNotFireWhenReplicaZeroRestarts) {
+// Another program keeps setting the replica count, as the self-heal of Argo CD does.
+TEST_F(Kubectl, ARestoreEndsWithoutItsCommandWhileTheReplicaCountIsSetBack) {
     Cluster::Options options;
     options.policy = "OrderedReady";
     form(options);
+    writer().stop();
+    etcdctl(0, {"put", "a", "then"});
     const std::string store = directory / "store";
     fs::create_directory(store);
     must_quorate({"snapshot", "create", store, "q"});
+    etcdctl(0, {"put", "a", "now"});
     const std::string token = word_after(must_quorate({"restore", "plan", store, "q"}), "--token");
-    auto applied = std::async(std::launch::async, [&] {
-        return quorate({"restore", "apply", store, "--token", token, "q"});
+    const std::string pod = cluster().pod_uid(0);
+    const Ran left = quorate({"restore", "apply", store, "--token", token, "--wait", "1ms", "q"});
+    EXPECT_TRUE(has(left.err, "the agents go on")) << left.out << left.err;
+    cluster().await("the next epoch", [&] {
+        cluster().scale(3);
+        return cluster().record().epoch == Epoch{2};
     });
-    Json stopped;
-    cluster().await("the stop", [&] { return (stopped = statefulset())["spec"]["replicas"] == 0; });
-    cluster().scale(3);
-    const Ran ran = applied.get();
-    EXPECT_EQ(ran.status, refused);
-    EXPECT_TRUE(has(ran.err, "the cluster keeps its current data")) << ran.err;
     cluster().await_steady(3);
+    EXPECT_EQ(etcdctl(2, {"get", "--print-value-only", "a"}), "then\n");
+    EXPECT_EQ(cluster().pod_uid(0), pod) << "only etcd was restarted";
 
-    // A killed command would have left its order there.
-    const std::string order = stopped["metadata"]["annotations"]["quorate/restore"];
-    cluster().must_kubectl({"annotate", "statefulset", "q", "quorate/restore=" + order});
-    const std::string uid = cluster().pod_uid(0);
+    // A restore that has ended never acts again.
+    etcdctl(0, {"put", "a", "later"});
     cluster().delete_pod(0);
-    cluster().await("a new pod", [&] { return cluster().pod_uid(0) != uid; });
+    cluster().await("a new pod", [&] { return cluster().pod_uid(0) != pod; });
     cluster().await_steady(3);
-    expect_epoch_one();
-    expect_writes_go_on();
+    EXPECT_EQ(etcdctl(0, {"get", "--print-value-only", "a"}), "later\n");
 }
 
 TEST_F(Kubectl, PauseStopsAllReplicasAndResumeStartsAsMany) {

@@ -16,7 +16,6 @@ test('core', executable('core_test',
   'core_losses_test.cpp',
   'core_deletion_test.cpp',
   'core_backup_choice_test.cpp', 'core_backup_health_test.cpp',
-  'core_restore_order_test.cpp',
   'core_partial_restore_test.cpp',
   'core_adoption_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])

@@ -201,7 +201,7 @@ Result<void> with_begin_variables(const agent::BackupSpec& backup,
                                                .value_or(agent::BackupSettings());
     // A replica that only restarts must not wait for the API server.
     const std::filesystem::path volume = pod_data_dir;
-    const bool may_begin = !present(volume / "etcd" / "member") || present(volume / "restoring");
+    const bool may_begin = !present(volume / "etcd" / "member");
     if (may_begin && settings.enabled && settings.pod.empty()) {
         (*variables)["QUORATE_BACKUP_STORE"] = settings.store;
         const auto from = variables->find("QUORATE_BEGIN_FROM");
@@ -214,6 +214,13 @@ Result<void> with_begin_variables(const agent::BackupSpec& backup,
     }
     const ScopedVariables scope(*variables);
     return begin();
+}
+
+Result<void> with_begin_variables(const std::filesystem::path& config,
+                                  const std::function<Result<void>()>& begin) {
+    agent::BackupSpec backup = backup_of_any_pod(config);
+    backup.fetch_secrets = [](const agent::BackupSettings&) { return Result<void>(); };
+    return with_begin_variables(backup, begin);
 }
 
 void add_backup_pod_verbs(const Verb& backup) {

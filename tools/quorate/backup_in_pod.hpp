@@ -20,10 +20,14 @@ agent::BackupSpec backup_in_pod(const std::filesystem::path& config,
                                 std::shared_ptr<const kube::Client> client,
                                 const kube::Names& names, const std::string& pod);
 
-// Calls `begin` with the variables that begin_in_pod.hpp lists, which come from begin-from.json in
+// Calls `begin` with the variables that restore/begin_in_pod.hpp lists, from begin-from.json in
 // the ConfigMap, and with those that lead to the backup's store. They are not part of the pod's
 // specification, so that a change restarts no pod and reaches a pod that waits for it.
 Result<void> with_begin_variables(const agent::BackupSpec& backup,
+                                  const std::function<Result<void>()>& begin);
+
+// The same in a child process of the agent, which has fetched the Secrets.
+Result<void> with_begin_variables(const std::filesystem::path& config,
                                   const std::function<Result<void>()>& begin);
 
 // `quorate backup run` and `quorate backup serve`, which the chart and the kubectl plugin use.

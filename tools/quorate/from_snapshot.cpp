@@ -10,6 +10,7 @@
 #include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/paths.hpp"
@@ -408,12 +409,6 @@ Result<Fetched> fetch(const Source& source, const fs::path& to, const fs::path& 
                    snapshot.origin.lineage, point->complete_at, losses,          point->ancestry};
 }
 
-bool is_half_begun(const machine::Layout& layout) { return present(mark(layout)); }
-
-Result<void> note_beginning(const machine::Layout& layout) {
-    return replace_file(mark(layout), "");
-}
-
 Exit unusable(const Failure& failure) {
     const Exit exit = failure.kind == FailureKind::refused ? Exit::snapshot : Exit::failed;
     return fail(exit_of(failure, exit), failure);
@@ -441,9 +436,27 @@ Result<Bytes> check_source(const Source& source) {
     return Bytes{found->snapshot.db_size};
 }
 
-std::string command_to_begin_again(const machine::Layout& layout, const std::string& store) {
-    const std::string dir = in_dir(layout);
-    return "quorate down" + dir + " && quorate up --detach" + dir + " --from " + as_word(store);
+Result<Source> source_for(const machine::Layout& layout, Source source) {
+    const auto setup = QUORATE_TRY(read_setup(layout.setup()));
+    if (!setup) return refused("is missing; run quorate up", layout.setup());
+    source.etcd = etcd_of(*setup, Ordinal{0});
+    source.quota = agent::quota_in_force(agent::extra_arguments_of(setup->choices));
+    source.tls = setup->tls;
+    return source;
+}
+
+Result<std::string> stage(const agent::Staging& staging, const disk::Volume& volume,
+                          const Source& source, Revision served) {
+    const auto fetched = fetch(source, staging.snapshot(), staging.changes());
+    if (!fetched) return tl::unexpected(agent::with_advice(fetched.error(), volume));
+    const AuthStep step = QUORATE_TRY(staging.commit({volume, source.quota, source.tls},
+                                                     {.title = without_secrets(source.place),
+                                                      .served = served,
+                                                      .ancestry = fetched->ancestry,
+                                                      .give_up = source.give_up},
+                                                     fetched->losses));
+    if (step == AuthStep::admit_agents) warn(agent::admission_in_words());
+    return fetched->title;
 }
 
 Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup) {
@@ -462,21 +475,6 @@ Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const S
     place.own = agent::members_on_one_machine(setup.port_base, setup.tls).front();
     place.quota = agent::quota_in_force(agent::extra_arguments_of(setup.choices));
     return place;
-}
-
-Result<void> check_volumes_are_empty(const machine::Layout& layout) {
-    // The others join the restored replica, and what they hold is set aside then.
-    if (is_half_begun(layout)) return {};
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const fs::path root = layout.replica(Ordinal{i});
-        if (!present(root)) continue;
-        const auto report = disk::examine({root});
-        if (!report) return tl::unexpected(report.error());
-        if (report->shape != DiskShape::empty)
-            return refused("already contains data; use another --dir, or move that data away first",
-                           root);
-    }
-    return {};
 }
 
 }  // namespace quorate::cli

@@ -6,6 +6,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/places/machine/layout.hpp"
+#include "adapters/seed/staged_source.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/restored_volume.hpp"
@@ -30,12 +31,6 @@ std::vector<std::string> choice_words(const Source& source);
 // Refused: a value is empty or not possible, such as a time in the future.
 Result<revisions::Moment> moment_of(const MomentArguments& arguments);
 
-// Whether the data of replica 0 was being replaced when the command ended. Then it may not be
-// complete.
-bool is_half_begun(const machine::Layout& layout);
-// From now on until the data is in place.
-Result<void> note_beginning(const machine::Layout& layout);
-
 // Prints why a snapshot was not used. Damage has a code of its own, so that a script can go on with
 // an older one.
 Exit unusable(const Failure& failure);
@@ -52,11 +47,13 @@ Result<void> check_new_cluster_beside(const std::string& store, const std::strin
 // The size of its database. Refused: there is no such snapshot, or a person must choose.
 Result<Bytes> check_source(const Source& source);
 
-// No replica of this directory holds data that the snapshot would replace. Refused: one does.
-Result<void> check_volumes_are_empty(const machine::Layout& layout);
+// With what a fetch must know of the cluster in this directory.
+Result<Source> source_for(const machine::Layout& layout, Source source);
 
-// What a person types when all volumes of a cluster are lost.
-std::string command_to_begin_again(const machine::Layout& layout, const std::string& store);
+// Fetches the source and commits it for the replica with this volume. `served`: the newest revision
+// that clients may have seen. Returns its title.
+Result<std::string> stage(const agent::Staging& staging, const disk::Volume& volume,
+                          const Source& source, Revision served);
 
 Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup);
 

@@ -12,34 +12,6 @@
 #include "tools/quorate/restore_plan.hpp"
 
 namespace quorate::cli {
-namespace {
-
-std::optional<Interrupted> look_at(const RestorePlan& plan, const machine::Layout& layout,
-                                   const std::string& dir) {
-    Interrupted restore{"the restore of " + plan.name, "",
-                        "quorate restore apply --token " + plan.token + dir, ""};
-    if (plan.source.place == salvaged_snapshot(layout))
-        restore.go_on = "quorate recover apply --token " + plan.token + dir;
-    if (is_half_begun(layout)) {
-        restore.reached = "while replacing the data of replica 0";
-        return restore;
-    }
-    const auto desired = machine::read_desired(layout.desired());
-    const bool is_paused = desired && *desired && (*desired)->replicas == 0 && plan.replicas != 0;
-    const auto record = machine::read_record(layout.record());
-    if (record && *record && (*record)->epoch > plan.epoch) {
-        if (!is_paused) return std::nullopt;
-        restore.reached = "after the data was restored but before the replicas were started";
-        restore.go_on = "quorate scale " + std::to_string(plan.replicas) + dir;
-        return restore;
-    }
-    restore.reached = is_paused ? "while the cluster was paused; the data has not been replaced"
-                                : "before it changed anything; the cluster still has its data";
-    restore.go_back = "quorate restore abort" + dir;
-    return restore;
-}
-
-}  // namespace
 
 Interrupted interrupted_migration(const MigrationState& state, const std::string& dir) {
     if (state.phase == MigrationPhase::reverting)
@@ -58,11 +30,9 @@ std::optional<Interrupted> find_interrupted(const machine::Layout& layout) {
     const std::string dir = in_dir(layout);
     const auto migration = read_migration(layout);
     const bool migrates = migration && *migration && is_under_way(**migration);
-    const auto plan = read_restore_plan(layout);
-    const bool restores = plan && plan->epoch != Epoch{};
     // Looked at last and only then: a command that starts just now would find the lock held.
-    if ((!migrates && !restores) || is_held(layout.cluster() / "restore.lock")) return std::nullopt;
-    return migrates ? interrupted_migration(**migration, dir) : look_at(*plan, layout, dir);
+    if (!migrates || is_held(layout.cluster() / "restore.lock")) return std::nullopt;
+    return interrupted_migration(**migration, dir);
 }
 
 std::string render(const std::optional<Interrupted>& interrupted) {

@@ -9,10 +9,10 @@
 #include "adapters/migration/survey.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/migration_source.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/restore/begin_in_pod.hpp"
 
 namespace quorate::cli {
 namespace {

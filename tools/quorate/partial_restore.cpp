@@ -338,12 +338,6 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
 Exit plan_partial_restore_in(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments, const Source& source,
                              const ServingMember& member, bool as_json) {
-    // The plan of a whole restore that was interrupted is needed to finish or abort it.
-    if (const auto earlier = read_restore_plan(layout); earlier && earlier->epoch != Epoch{})
-        return fail(Exit::refused,
-                    "a restore of the whole cluster has begun; finish it, or run quorate restore "
-                    "abort" +
-                        in_dir(layout));
     const Scratch scratch(scratch_path(layout.root(), "plan"));
     if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
     auto preview = preview_partial_restore(arguments, source, member, scratch.path());

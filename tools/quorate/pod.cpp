@@ -28,11 +28,10 @@
 #include "tools/cli/commit.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
-#include "tools/quorate/begin_in_pod.hpp"
 #include "tools/quorate/container/first_process.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migrate_in_pod.hpp"
-#include "tools/quorate/ordered_restore.hpp"
+#include "tools/quorate/restore/begin_in_pod.hpp"
 #include "tools/quorate/rollout/in_pod.hpp"
 
 namespace quorate::cli {
@@ -323,25 +322,12 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
                             *agent.certificates);
         agent.etcd = agent.backup->etcd = etcd->path;
         agent.etcd_version = etcd->version;
-        // Waiting for the answer costs no time: etcd cannot start before the agent has written
-        // the record, which needs the API server too.
-        const auto order = [&]() -> Result<std::optional<RestoreOrder>> {
-            const kube::Resource statefulset = kube::statefulset_of(pod->names);
-            const auto answer = client->get(statefulset, kube::Read::quorum, seconds(10));
-            if (!answer) return tl::unexpected(answer.error());
-            if (answer->status == 404) return std::optional<RestoreOrder>();
-            if (!answer->ok()) return tl::unexpected(kube::failure_of(*answer, statefulset));
-            return restore_order_in(answer->body);
-        };
-        if (auto done = carry_out_restore(order, agent.self, place_in_pod(agent, store)); !done)
-            return static_cast<int>(fail(Exit::snapshot, done.error()));
         const auto migrated =
             agent.self == Ordinal{0}
                 ? migrate_in_pod(place_in_pod(agent, store), *deployed, *place.notices())
                 : check_migrated({agent.paths.volume}, *deployed);
         if (!migrated) return static_cast<int>(fail(Exit::snapshot, migrated.error()));
-        const auto begin = [&] { return begin_in_pod(agent, store); };
-        if (auto begun = with_begin_variables(*agent.backup, begin); !begun)
+        if (auto begun = begin_in_pod(agent, *store); !begun)
             return static_cast<int>(fail(Exit::snapshot, begun.error()));
         return static_cast<int>(Exit::ok);
     };

@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "adapters/base/files.hpp"
 #include "adapters/places/machine/desired.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
@@ -47,7 +48,7 @@ Exit replace_content(const machine::Layout& layout, RestoredVolume& volume,
         return fail(Exit::failed, ended.error());
     }
     if (auto put = volume.put_in_place(replacement.why); !put) {
-        if (!is_half_begun(layout))
+        if (!present(layout.cluster() / "from-snapshot"))
             (void)set_replicas(layout, *replicas);  // today's data is still in place
         return fail(Exit::failed, put.error());
     }

@@ -1,7 +1,6 @@
 #include "tools/quorate/restore_plan.hpp"
 
 #include <nlohmann/json.hpp>
-#include <system_error>
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
@@ -17,22 +16,28 @@ std::filesystem::path file_in(const machine::Layout& layout) {
 
 }  // namespace
 
-std::string token_of(const RestorePlan& plan, const std::string& lineage, std::uint64_t epoch) {
+std::string token_of(const RestorePlan& plan, const std::optional<ClusterRecord>& record) {
+    const std::string cluster =
+        record && is_founded(*record)
+            ? record->lineage.value + " " + std::to_string(record->epoch.value)
+            : "";
     Sha256 hash;
-    for (const std::string& part :
-         {plan.source.place, plan.source.sha256, plan.name, lineage, std::to_string(epoch)})
+    for (const std::string& part : {plan.source.place, plan.source.sha256, plan.name, cluster,
+                                    std::string(plan.without_quorum ? "without quorum" : "")})
         hash.add(part + "\n");
     return hex_of(hash.finish()).substr(0, 12);
+}
+
+void bind_plan(RestorePlan& plan, const std::optional<ClusterRecord>& record) {
+    plan.epoch = record ? record->epoch : Epoch{};
+    plan.token = token_of(plan, record);
 }
 
 Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
     const auto text = read_file(file_in(layout));
     if (!text) return tl::unexpected(text.error());
     if (!*text)
-        return refused(
-            "there is no plan; create one with quorate restore plan. If a restore was interrupted "
-            "after it replaced the data, there is no need to repeat it: see quorate status",
-            layout.root());
+        return refused("there is no plan; create one with quorate restore plan", layout.root());
     const auto json = json_in(**text);
     try {
         RestorePlan plan{{json.at("source"),
@@ -43,8 +48,8 @@ Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
                          json.at("name"),
                          Revision{json.at("served").get<std::int64_t>()},
                          json.at("token"),
-                         json.at("replicas").get<std::uint32_t>(),
-                         Epoch{json.value("epoch", std::uint64_t{0})}};
+                         Epoch{json.value("epoch", std::uint64_t{0})},
+                         json.value("without_quorum", false)};
         plan.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
         plan.source.ancestry = revisions::parse_ancestry(json.value("ancestry", ""));
         return plan;
@@ -65,19 +70,9 @@ Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan
                                  {"name", plan.name},
                                  {"served", plan.served.value},
                                  {"token", plan.token},
-                                 {"replicas", plan.replicas},
+                                 {"without_quorum", plan.without_quorum},
                                  {"epoch", plan.epoch.value}};
     return replace_file(file_in(layout), json_lines(json) + "\n");
-}
-
-void forget_restore_plan(const machine::Layout& layout) {
-    std::error_code ignored;  // its token is void by now
-    std::filesystem::remove(file_in(layout), ignored);
-    std::filesystem::remove(salvaged_snapshot(layout), ignored);
-}
-
-std::filesystem::path salvaged_snapshot(const machine::Layout& layout) {
-    return layout.cluster() / "salvaged.db";
 }
 
 }  // namespace quorate::cli

@@ -7,6 +7,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/seed/restored_data.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/restore_changes.hpp"
@@ -24,7 +25,7 @@ std::string in_seconds(Span span) { return std::to_string((span.us + 999'999) / 
 // Rounded down to millions, because it grows until the restore is carried out.
 std::int64_t first_revision(const RestorePreview& preview) {
     const Revision last = std::max(preview.plan.served, preview.content.revision);
-    return (last.value + revision_jump()) / 1'000'000 * 1'000'000;
+    return (last.value + agent::revision_jump()) / 1'000'000 * 1'000'000;
 }
 
 std::string signature_in_words(const BackupOwner& owner, const Source& source) {
@@ -111,7 +112,11 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
 
 std::string render(const RestorePreview& preview, const std::string& apply) {
     const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth] = preview;
-    std::string given_up = auth == AuthStep::admit_agents ? admission_in_words() + "\n" : "";
+    std::string given_up = auth == AuthStep::admit_agents ? agent::admission_in_words() + "\n" : "";
+    if (plan.without_quorum)
+        given_up +=
+            "The cluster has no quorum. The restore goes on without replicas whose agents do not "
+            "answer; make sure that they do not serve clients that this machine cannot see.\n";
     for (const Loss& loss : losses)
         given_up += "will give up " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
     return origin_in_words(preview) + "will restore " + plan.name +
@@ -145,6 +150,7 @@ Json json_of(const RestorePreview& preview) {
                  {"at_us", at == Instant{} ? Json() : Json(at.us)},
                  {"revision_after_at_least", first_revision(preview)},
                  {"adds_agents_user", auth == AuthStep::admit_agents},
+                 {"without_quorum", plan.without_quorum},
                  {"losses", Json::array()},
                  {"token", plan.token.empty() ? Json() : Json(plan.token)}};
     if (!plan.source.ancestry.empty()) {

@@ -15,7 +15,7 @@
 namespace quorate::cli {
 
 struct RestoreTime {
-    Span away;   // until replica 0 serves the snapshot
+    Span away;   // until the first replica serves the snapshot
     Span whole;  // until all replicas serve it, with the preparation
 };
 

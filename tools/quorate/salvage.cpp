@@ -12,10 +12,8 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/vcluster/config.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/places/machine/record.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/trailer.hpp"
 #include "core/rules/backup_choice.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
@@ -28,7 +26,7 @@
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
 namespace quorate::cli {
@@ -47,15 +45,12 @@ Result<Setup> setup_in(const machine::Layout& layout) {
 }
 
 Result<ClusterRecord> record_of_target(const Target& target) {
-    if (target.cluster()) return kubectl::record_there(*target.cluster());
-    const auto setup = setup_in(*target.home());
-    if (!setup) return tl::unexpected(setup.error());
-    const auto place = place_on_one_machine(*target.home(), *setup);
-    if (!place) return tl::unexpected(place.error());
-    const auto record = place->store->record();
-    if (!record) return tl::unexpected(record.error());
-    if (!*record) return refused("is missing; see quorate status", target.home()->record());
-    return **record;
+    const auto record =
+        QUORATE_TRY(target.cluster() ? kubectl::record_there(*target.cluster())
+                                     : machine::read_record(target.home()->record()));
+    if (!record)
+        return refused("is missing; see " + target.command("status"), "the cluster record");
+    return *record;
 }
 
 // Reads the volumes and the backup of one cluster. Its copies are deleted with it.
@@ -66,6 +61,8 @@ class SalvageReader {
           record_(std::move(record)),
           scratch_(scratch_path(target.home() ? target.home()->root() : fs::temp_directory_path(),
                                 "salvage")) {}
+
+    Epoch epoch() const { return record_.epoch; }
 
     // `store`: of the cluster's backup; empty: it has none.
     Result<SalvagePlan> plan(Source backup, const std::string& store, const Json& problems) {
@@ -243,27 +240,6 @@ Result<void> consent_to(const SalvagePlan& plan, const RankedSource& chosen,
     return check_consent(plan.details.at(name).losses, arguments.backup.give_up, name);
 }
 
-// From here on it is a restore, whose plan and snapshot outlive this command.
-Result<void> write_as_restore_plan(const machine::Layout& layout, RestorePlan plan) {
-    const auto sha256 = revisions::read_trailer(plan.source.place);
-    if (!sha256) return tl::unexpected(sha256.error());
-    if (auto moved = move_durably(plan.source.place, salvaged_snapshot(layout)); !moved)
-        return moved;
-    plan.source.place = salvaged_snapshot(layout);
-    plan.source.sha256 = *sha256;
-    return write_restore_plan(layout, plan);
-}
-
-// Once the cluster is paused, the volumes may no longer be what the token was made from. Before
-// that, they are read again: the cluster may have served since.
-bool was_interrupted(const machine::Layout& layout, const std::string& token) {
-    const auto plan = read_restore_plan(layout);
-    const auto desired = machine::read_desired(layout.desired());
-    const bool is_paused = desired && *desired && (*desired)->replicas == 0;
-    return plan && plan->token == token && plan->replicas != 0 &&
-           (is_paused || is_half_begun(layout));
-}
-
 struct ReadArguments {
     std::string lineage;
     std::uint64_t epoch = 0;
@@ -345,42 +321,31 @@ Exit print_salvage_plan(Target& target, const SalvageArguments& arguments) {
 }
 
 Exit apply_salvage(const SalvageArguments& arguments) {
-    if (!duration_of("--wait", arguments.wait)) return Exit::usage;
-    const bool is_local = arguments.reach == Reach::locally;
-    const machine::Layout layout = home_at(arguments.dir);
-    const auto restore_here = [&] {
-        return apply_restore_plan(layout, arguments.token, arguments.backup.give_up,
-                                  arguments.wait);
-    };
-    if (is_local && was_interrupted(layout, arguments.token)) return restore_here();
+    const auto wait = duration_of("--wait", arguments.wait);
+    if (!wait) return Exit::usage;
     auto target = Target::find(arguments, Target::Needs::agents);
     if (!target) return target.error();
-
-    const Exit done =
-        with_plan(*target, arguments, [&](const SalvagePlan& plan, const SalvageReader& reader) {
-            const auto chosen = std::ranges::find_if(plan.ranking, [&](const RankedSource& one) {
-                return token_of(plan, one) == arguments.token;
-            });
-            if (chosen == plan.ranking.end())
-                return fail(Exit::refused,
-                            "the token does not match what can be read now; make a new plan: " +
-                                target->command("recover plan", backup_flags(arguments.backup)));
-            if (auto agreed = consent_to(plan, *chosen, arguments); !agreed)
-                return fail(Exit::refused, agreed.error());
-            std::cout << "making a snapshot of " << chosen->source.name << std::endl;
-            auto source = reader.snapshot_of(plan.details.at(chosen->source.name));
-            if (!source) return fail(Exit::failed, source.error());
-            source->give_up = arguments.backup.give_up;
-            if (const auto status = status_without_quorum(*target); !status) return status.error();
-            const Revision served = newest_possible_revision(plan.ranking);
-            if (!is_local) return kubectl::restore_file(arguments, *source, served, arguments.wait);
-            const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
-            if (!alone) return fail(Exit::refused, "another restore of this cluster is running");
-            const auto written = write_as_restore_plan(
-                layout, {*source, chosen->source.name, served, arguments.token});
-            return written ? Exit::ok : fail(Exit::failed, written.error());
+    if (const auto exit = watch_or_refuse(*target, arguments.token, *wait)) return *exit;
+    return with_plan(*target, arguments, [&](const SalvagePlan& plan, const SalvageReader& reader) {
+        const auto chosen = std::ranges::find_if(plan.ranking, [&](const RankedSource& one) {
+            return token_of(plan, one) == arguments.token;
         });
-    return is_local && done == Exit::ok ? restore_here() : done;
+        if (chosen == plan.ranking.end())
+            return fail(Exit::refused,
+                        "the token does not match what can be read now; make a new plan: " +
+                            target->command("recover plan", backup_flags(arguments.backup)));
+        if (auto agreed = consent_to(plan, *chosen, arguments); !agreed)
+            return fail(Exit::refused, agreed.error());
+        std::cout << "making a snapshot of " << chosen->source.name << std::endl;
+        auto source = reader.snapshot_of(plan.details.at(chosen->source.name));
+        if (!source) return fail(Exit::failed, source.error());
+        source->give_up = arguments.backup.give_up;
+        if (const auto status = status_without_quorum(*target); !status) return status.error();
+        return apply_restore(*target,
+                             {*source, chosen->source.name, newest_possible_revision(plan.ranking),
+                              arguments.token, reader.epoch(), true},
+                             *wait);
+    });
 }
 
 void add_recover_read(const Verb& recover) {

@@ -24,8 +24,8 @@ void add_backup_options(const Verb& verb, SalvageArguments& arguments);
 // Changes nothing. Exit::refused: a member serves, nothing can be read, or no source is offered.
 Exit print_salvage_plan(Target& target, const SalvageArguments& arguments);
 
-// Reads all sources again, and restores the one that has the token. On one machine it continues an
-// apply that was interrupted, also while no agent runs.
+// Reads all sources again, and restores the one that has the token. While that restore runs, the
+// command only watches it.
 Exit apply_salvage(const SalvageArguments& arguments);
 
 // `quorate recover read`, which kubectl quorate runs in each pod.

@@ -253,7 +253,6 @@ TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
                                            {"upgrade", "--etcd", "etcd"},
                                            {"set", "quota=4GiB"},
                                            {"certificates", "rotate"},
-                                           {"restore", "abort"},
                                            {"migrate", "abort"}}) {
         words.insert(words.end(), {"--dir", dir});
         refused(quorate(words), usage, {"sudo -u '#4711'", "chown -R 0 " + dir.string()});

@@ -12,7 +12,7 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
 endforeach
 
 test('migrate_in_pod', executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', 'stopped_etcd_test.cpp',
-  'ordered_restore_test.cpp',
+  'restored_data_test.cpp',
   include_directories: root, override_options: together,
   link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads]),
   suite: 'contract', timeout: 600)

@@ -187,60 +187,6 @@ TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
                      .contains("quorate/replicas-before-pause"));
 }
 
-// As `restore apply` leaves the StatefulSet when it is killed.
-struct KilledRestore : KubectlQuorate {
-    void leave_order(const std::string& name, std::optional<int> record_revision) {
-        make_statefulset(name);
-        Json order = {{"token", "t"},
-                      {"snapshot", "monday"},
-                      {"epoch", 1},
-                      {"expires_at", "20990101T000000Z"}};
-        if (record_revision) order["record_revision"] = *record_revision;
-        if (!record_revision) {
-            ASSERT_EQ(quorate({"pause", name}).status, 0);
-        }
-        must_kubectl({"annotate", "statefulset", name, "quorate/restore=" + order.dump()});
-    }
-    void expect_running_without_order(const std::string& name) {
-        const Json now = statefulset(name);
-        EXPECT_EQ(now["spec"]["replicas"], 3);
-        EXPECT_EQ(now["metadata"].value("annotations", Json::object()), Json::object());
-    }
-};
-
-TEST_F(KilledRestore, IsNamedByStatusWithTheNextStep) {
-    leave_order("one", std::nullopt);
-    EXPECT_THAT(quorate({"status", "one"}).out,
-                AllOf(HasSubstr("a restore of monday has stopped the replicas"),
-                      HasSubstr("kubectl quorate restore abort one")));
-    must_kubectl({"scale", "statefulset", "one", "--replicas=3"});
-    EXPECT_THAT(quorate({"status", "one"}).out, HasSubstr("never will be"));
-    leave_order("two", 7);
-    EXPECT_THAT(quorate({"status", "two"}).out, HasSubstr("out before 2099-01-01T00:00:00Z"));
-}
-
-TEST_F(KilledRestore, IsCancelledByResume) {
-    leave_order("one", std::nullopt);
-    EXPECT_THAT(quorate({"resume"}).out, HasSubstr("cancelled the unfinished restore of monday"));
-    expect_running_without_order("one");
-}
-
-TEST_F(KilledRestore, IsCancelledByAbort) {
-    leave_order("one", std::nullopt);
-    EXPECT_THAT(quorate({"restore", "abort"}).out, HasSubstr("one keeps its current data"));
-    expect_running_without_order("one");
-    EXPECT_THAT(quorate({"restore", "abort"}).out, HasSubstr("has no unfinished restore"));
-}
-
-TEST_F(KilledRestore, ThatWasCarriedOutIsNotCalledCancelled) {
-    leave_order("one", 7);
-    must_kubectl({"create", "configmap", "one-record",
-                  R"(--from-literal=record.json={"revision":"8","epoch":"2","stage":"forming"})"});
-    const Ran ran = quorate({"restore", "abort"});
-    EXPECT_EQ(ran.status, refused);
-    EXPECT_THAT(ran.err, HasSubstr("monday has already been restored"));
-}
-
 TEST_F(KubectlQuorate, WhatWouldLoseItsDataIsNotPaused) {
     for (const char* spec :
          {R"({"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}})",

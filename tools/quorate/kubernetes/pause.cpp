@@ -4,15 +4,16 @@
 #include <iostream>
 
 #include "core/base/limits.hpp"
-#include "tools/quorate/kubernetes/pause.hpp"
-#include "tools/quorate/kubernetes/restore_order.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/ordered_restore.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {
+namespace {
 
+constexpr const char* replicas_before_pause = "quorate/replicas-before-pause";
+
+// Why scaling to zero would delete the data; empty: the data stays.
 std::string loses_data(const Json& statefulset) {
     const Json& spec = statefulset["spec"];
     if (spec.value("/persistentVolumeClaimRetentionPolicy/whenScaled"_json_pointer, "") == "Delete")
@@ -34,8 +35,6 @@ std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
     if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
     return static_cast<std::uint32_t>(text[0] - '0');
 }
-
-namespace {
 
 struct ResumeArguments : CommonArguments {
     std::optional<std::uint32_t> replicas;
@@ -62,13 +61,9 @@ Exit pause(const CommonArguments& arguments) {
 Exit resume(const ResumeArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
-    const auto order = unfinished_order(*cluster);
     if (cluster->replicas() > 0) {
         std::cout << cluster->name() << " is not paused: " << cluster->replicas()
                   << " replicas are desired" << std::endl;
-        if (order)
-            std::cout << "the restore of " << order->snapshot << " is unfinished; see "
-                      << cluster->command("status") << std::endl;
         return Exit::ok;
     }
     const auto replicas =
@@ -80,12 +75,8 @@ Exit resume(const ResumeArguments& arguments) {
                 " was not paused by this command; pass the previous replica count with --replicas "
                 "(see kubectl quorate members): a lower count would remove members");
     const auto scaled =
-        cluster->scale(cluster->statefulset(), *replicas,
-                       {{replicas_before_pause, nullptr}, {restore_annotation, nullptr}});
+        cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
     if (!scaled) return print_failure(scaled.error(), cluster->spoken());
-    if (order)
-        std::cout << "cancelled the unfinished restore of " << order->snapshot << "; "
-                  << cluster->name() << " keeps its current data" << std::endl;
     std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return Exit::ok;
 }

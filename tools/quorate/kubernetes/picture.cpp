@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/quorate/kubernetes/restore_order.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -171,7 +170,6 @@ std::string render_verdict(const Json& picture, const Spoken& spoken) {
         text += " is " + text_in(status, "phase") + ": " + std::to_string(ready) + " of " +
                 text_in(status, "desired") + " ready, epoch " + text_in(status, "epoch") +
                 ", record " + text_in(status, "record_revision") + "\n";
-    text += render_unfinished_restore(picture.value("restore", Json()), spoken);
     text += render_quota(members);
     text += render_backup(status["backup"]);
     text += render_unresolved(members);

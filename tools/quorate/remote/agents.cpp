@@ -16,11 +16,11 @@
 #include "adapters/places/machine/record.hpp"
 #include "adapters/status/backup_report.hpp"
 #include "tools/quorate/backup_setup.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/merge.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/restore/beginning.hpp"
 
 namespace quorate::cli {
 

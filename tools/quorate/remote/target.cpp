@@ -9,7 +9,6 @@
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
-#include "tools/quorate/kubernetes/restore_order.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
@@ -112,7 +111,6 @@ nlohmann::json Target::picture() const {
                    cluster_->exec_everywhere({"quorate", "status", "--own"}), cluster_->spoken());
     add_causes(*cluster_, seen);
     add_pod_rollout(*cluster_, seen);
-    seen["restore"] = kubectl::unfinished_restore(*cluster_);
     return seen;
 }
 

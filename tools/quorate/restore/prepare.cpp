@@ -6,17 +6,23 @@
 #include "adapters/seed/restored_data.hpp"
 #include "adapters/seed/restorer.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/restore/begin_in_pod.hpp"
 
 namespace quorate::cli {
 namespace {
 
 static_assert(static_cast<int>(Exit::snapshot) == agent::status_of_unusable_source);
 
-Exit run_preparation(const std::string& text) {
-    const auto job = agent::parse_preparation_job(text);
+struct PrepareArguments {
+    std::string job;
+    std::string config;
+};
+
+Exit run_preparation(const PrepareArguments& arguments) {
+    const auto job = agent::parse_preparation_job(arguments.job);
     if (!job) return fail(Exit::usage, job.error());
-    const auto done = agent::prepare_data(*job, [](const auto&, const auto&) -> Result<void> {
-        return refused("names no store", "quorate.beginFrom");
+    const auto done = agent::prepare_data(*job, [&](const agent::Staging& staging) {
+        return fetch_beginning_in_pod(arguments.config, staging, *job);
     });
     if (done) return Exit::ok;
     const bool is_final = done.error().kind == FailureKind::refused || is_full_disk(done.error());
@@ -26,10 +32,11 @@ Exit run_preparation(const std::string& text) {
 }  // namespace
 
 void add_restore_prepare(const Verb& restore) {
-    auto job = std::make_shared<std::string>();
+    auto arguments = std::make_shared<PrepareArguments>();
     const Verb verb = restore.add_verb("prepare", "prepares the restored data; used by the agent");
-    verb.add_option("--job", *job, "what to prepare, as JSON").required();
-    verb.runs([job] { return run_preparation(*job); });
+    verb.add_option("--job", arguments->job, "what to prepare, as JSON").required();
+    verb.add_option("--config", arguments->config, "in a pod: directory of the chart's ConfigMap");
+    verb.runs([arguments] { return run_preparation(*arguments); });
 }
 
 }  // namespace quorate::cli

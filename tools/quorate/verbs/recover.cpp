@@ -147,7 +147,7 @@ void add_recover(const Verb& program, Reach reach) {
     arguments->add_cluster(applied, reach);
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     add_backup_options(applied, *arguments);
-    applied.add_option("--wait", arguments->wait, "timeout for the restart after a salvage")
+    applied.add_option("--wait", arguments->wait, "how long to watch the restore of a salvage")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });
     if (reach == Reach::locally) add_recover_read(verb);

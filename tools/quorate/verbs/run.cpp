@@ -19,6 +19,7 @@
 #include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/pod.hpp"
+#include "tools/quorate/restore/beginning.hpp"
 #include "tools/quorate/rollout/generations.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -142,7 +143,7 @@ Result<LocalAgent> local_agent(const machine::Layout& layout, std::uint32_t ordi
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
     config.backup = backup_on_one_machine(layout, config.self, config.etcd);
-    config.restore.program = own_program();
+    config.restore = restore_on_one_machine(layout, config.self);
     config.certificates =
         agent::certificates_of(config.paths.pki, agent::names_on_one_machine, config.self);
     return LocalAgent{std::move(config), std::move(place)};

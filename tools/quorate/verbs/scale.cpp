@@ -2,11 +2,9 @@
 #include "adapters/process/recorded_process.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration_state.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/restore_plan.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -43,11 +41,6 @@ Exit scale(const ScaleArguments& arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    if (const auto restore = read_restore_plan(layout); restore && is_half_begun(layout))
-        return fail(Exit::refused,
-                    "a restore was interrupted while replacing the data; finish it: quorate "
-                    "restore apply --token " +
-                        restore->token + in_dir(layout));
     if (const auto migration = read_migration(layout);
         migration && *migration && is_under_way(**migration))
         return fail(Exit::refused,

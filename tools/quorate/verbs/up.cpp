@@ -32,10 +32,9 @@
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration_state.hpp"
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/beginning.hpp"
 #include "tools/quorate/rollout/generations.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
@@ -170,7 +169,7 @@ Result<Desired> desired_of(const UpArguments& arguments, const machine::Layout& 
 }
 
 // --from, with what is left of a cluster that has lost its volumes.
-Source source_for(const UpArguments& arguments, const machine::Layout& layout) {
+Source source_of_from(const UpArguments& arguments, const machine::Layout& layout) {
     Source source = arguments.from;
     source.spool = layout.spool();
     source.asker = former_owner(layout);
@@ -194,26 +193,19 @@ Result<void> check_empty_beginning(const UpArguments& arguments, const Plan& pla
 
 Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (arguments.from.place.empty()) {
-        if (!is_half_begun(plan.layout)) return check_empty_beginning(arguments, plan);
-        if (const auto restore = read_restore_plan(plan.layout))
-            return refused("a restore was interrupted; repeat it: quorate restore apply --token " +
-                               restore->token + in_dir(plan.layout),
-                           plan.layout.root());
-        if (const auto migration = read_migration(plan.layout);
-            migration && *migration && is_under_way(**migration))
-            return refused("a migration was interrupted; first run: quorate migrate abort" +
-                               in_dir(plan.layout),
-                           plan.layout.root());
+        const Beginning beginning = beginning_in(plan.layout);
+        if (beginning == Beginning::none) return check_empty_beginning(arguments, plan);
+        if (beginning != Beginning::incomplete || arguments.begins_empty) return {};
         return refused(
             "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
-            "--from",
+            "--from, or begin without data with --begin-empty",
             plan.layout.root());
     }
     if (plan.desired.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
     if (const auto moment = moment_of(arguments.moment); !moment)
         return tl::unexpected(moment.error());
-    Source source = source_for(arguments, plan.layout);
+    Source source = source_of_from(arguments, plan.layout);
     source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
     const auto size = check_source(source);
     if (!size) return tl::unexpected(size.error());
@@ -503,6 +495,21 @@ Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
     return {};
 }
 
+// Without --from.
+Result<void> settle_earlier_beginning(const UpArguments& arguments, const machine::Layout& layout) {
+    const Beginning beginning = beginning_in(layout);
+    if (beginning == Beginning::none) return {};
+    if (beginning == Beginning::staged && !arguments.begins_empty) {
+        std::cout << "going on with the snapshot of the earlier quorate up --from" << std::endl;
+        return {};
+    }
+    if (beginning == Beginning::needless)
+        std::cout << "starting with the data that is on the volumes; what is left of an earlier "
+                     "quorate up --from is deleted"
+                  << std::endl;
+    return drop_beginning(layout);
+}
+
 Exit up(const UpArguments& arguments) {
     const auto planned = plan(arguments);
     if (!planned) return fail(exit_of(planned.error(), Exit::usage), planned.error());
@@ -528,16 +535,13 @@ Exit up(const UpArguments& arguments) {
     // must also know that the CA is not the one that clients have.
     const std::filesystem::path new_ca = layout.cluster() / "ca-is-new";
     if (!arguments.from.place.empty()) {
-        auto noted = note_beginning(layout);
+        auto noted = announce_beginning(layout);
         if (noted && !present(layout.pki() / "ca.crt")) noted = replace_file(new_ca, "");
         if (!noted) return fail(Exit::failed, noted.error());
     }
-    if (auto settled = settle(*planned); !settled) return fail(Exit::failed, settled.error());
+    if (auto saved = settle(*planned); !saved) return fail(Exit::failed, saved.error());
     if (!arguments.from.place.empty()) {
-        auto place = place_on_one_machine(layout, planned->setup);
-        if (!place) return fail(Exit::usage, place.error());
-        RestoredVolume volume(std::move(*place));
-        const auto name = volume.prepare(source_for(arguments, layout), Revision{});
+        const auto name = stage_beginning(layout, source_of_from(arguments, layout));
         if (!name && was_empty && lacks_consent(name.error())) {
             // All in the directory is of this command, which is to change nothing.
             for (const std::string& made :
@@ -553,10 +557,10 @@ Exit up(const UpArguments& arguments) {
             if (auto put = write_setup(layout.setup(), setup); !put) warn(text_of(put.error()));
             return unusable(name.error());
         }
-        if (auto put = volume.put_in_place("interrupted-restore"); !put)
-            return fail(Exit::failed, put.error());
         std::cout << "starting with the data from " << *name << std::endl;
         say_what_was_not_restored(*planned, arguments.from, std::filesystem::remove(new_ca, error));
+    } else if (auto settled = settle_earlier_beginning(arguments, layout); !settled) {
+        return fail(Exit::failed, settled.error());
     }
     if (planned->backup.is_changed) std::cout << render(planned->backup, layout) << std::flush;
     if (replicas > 0 && replicas % 2 == 0)

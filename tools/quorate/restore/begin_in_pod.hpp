@@ -14,15 +14,21 @@
 #include "adapters/agent/agent.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
+#include "adapters/seed/restored_data.hpp"
 #include "tools/quorate/restored_volume.hpp"
 
 namespace quorate::cli {
 
-// Called before the agent starts. Replica 0 restores the snapshot if its volume is empty and, as
-// far as the record knows, no other replica holds data. The others wait until there is a cluster to
-// join. Refused: the snapshot cannot be used, or a person must say how the cluster is to begin.
-Result<void> begin_in_pod(const agent::AgentConfig& agent,
-                          const std::shared_ptr<RecordStore>& store);
+// Called before the agent starts: sets Settings::begins_with, so that replica 0 requests the
+// restore when no volume has data (row O03). Refused: a person must say how the cluster is to
+// begin.
+Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store);
+
+// The agent::FetchBeginning of a pod. Reads the values again, from the ConfigMap in the directory
+// `config`, so that the next attempt uses corrected ones.
+Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
+                                    const agent::Staging& staging,
+                                    const agent::PreparationJob& job);
 
 // Waits for the API server: without the record nothing can be decided.
 std::optional<ClusterRecord> await_record(RecordStore& store);

@@ -1,6 +1,5 @@
-#include "tools/quorate/begin_in_pod.hpp"
+#include "tools/quorate/restore/begin_in_pod.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <cstdlib>
@@ -11,6 +10,8 @@
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/cli/own_program.hpp"
+#include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 
@@ -56,39 +57,14 @@ Result<Source> source_in_variables() {
     return source;
 }
 
-bool is_founded(const std::optional<ClusterRecord>& record) {
-    return record && quorate::is_founded(*record);
-}
-
-// An empty cluster must not form while replica 0 restores the snapshot.
-void await_cluster(RecordStore& store) {
-    while (!is_founded(await_record(store)))
-        std::this_thread::sleep_for(look_again);  // no agent watches it yet
-}
-
-bool others_hold_data(const std::optional<ClusterRecord>& record) {
-    return is_founded(record) &&
-           std::any_of(record->replicas.begin(), record->replicas.end(), [](const auto& entry) {
-               return entry.first != Ordinal{0} && entry.second.claim == VolumeClaim::holding;
-           });
-}
-
-// A replica that starts with an empty volume writes that to the record within seconds.
-bool others_keep_their_data(RecordStore& store) {
-    for (int seconds_left = 30; seconds_left > 0; --seconds_left) {
-        if (!others_hold_data(await_record(store))) return false;
-        std::this_thread::sleep_for(look_again);  // no agent watches it yet
-    }
-    return true;
-}
-
 // A namespace that was deleted is installed again with the same values. A replica with data must
 // start without the API server and the store.
 Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
     const auto report = disk::examine({agent.paths.volume});
-    if (!report || report->shape != DiskShape::empty || is_founded(await_record(store))) return {};
+    if (!report || report->shape != DiskShape::empty) return {};
+    if (const auto record = await_record(store); record && is_founded(*record)) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
     return check_new_cluster_beside(backups, "to restore it, run " + upgrade + "store=" + backups +
                                                  "; to begin empty beside it, " + upgrade +
@@ -124,29 +100,34 @@ RestorePlace place_in_pod(const agent::AgentConfig& agent,
     return place;
 }
 
-Result<void> begin_in_pod(const agent::AgentConfig& agent,
-                          const std::shared_ptr<RecordStore>& store) {
-    if (variable("QUORATE_BEGIN_FROM").empty()) return check_empty_beginning(agent, *store);
-    if (agent.self != Ordinal{0}) {
-        await_cluster(*store);
+Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store) {
+    agent.restore.program = own_program();
+    if (!agent.restore.begins_with.empty()) return {};  // a migration provides the data
+    return with_begin_variables(*agent.backup, [&]() -> Result<void> {
+        if (variable("QUORATE_BEGIN_FROM").empty()) return check_empty_beginning(agent, store);
+        agent.restore.begins_with = "restore of the backup in quorate.beginFrom";
+        agent.restore.arguments = {"--config", agent.backup->settings.parent_path()};
         return {};
-    }
-    RestorePlace place = place_in_pod(agent, store);
-    const auto report = disk::examine(place.volume);
-    if (!report) return tl::unexpected(report.error());
-    const bool interrupted = present(place.mark);
-    if (!interrupted && (report->shape != DiskShape::empty || others_keep_their_data(*store)))
+    });
+}
+
+Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
+                                    const agent::Staging& staging,
+                                    const agent::PreparationJob& job) {
+    return with_begin_variables(config, [&]() -> Result<void> {
+        Source source = QUORATE_TRY(source_in_variables());
+        if (source.place.empty())
+            return refused("is no longer set; delete the pod of replica 0 to begin without it",
+                           "quorate.beginFrom.store");
+        source.asker = job.former;
+        source.etcd = job.etcd;
+        source.quota = job.seed.quota;
+        const auto title = stage(staging, job.seed.volume, source, Revision{});
+        if (!title)
+            return tl::unexpected(with_chart_value(title.error(), "quorate.beginFrom.giveUp"));
+        warn("no volume has data; starting from snapshot " + *title);
         return {};
-    auto source = source_in_variables();
-    if (!source) return tl::unexpected(source.error());
-    if (const auto record = await_record(*store); is_founded(record))
-        source->asker = {record->lineage, record->epoch, record->cluster_id, agent.home};
-    RestoredVolume volume(std::move(place));
-    const auto name = volume.prepare(*source, Revision{});
-    if (!name) return tl::unexpected(with_chart_value(name.error(), "quorate.beginFrom.giveUp"));
-    if (auto put = volume.put_in_place("interrupted-restore"); !put) return put;
-    warn("no volume has data; starting from snapshot " + *name);
-    return {};
+    });
 }
 
 }  // namespace quorate::cli

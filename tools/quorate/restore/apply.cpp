@@ -1,0 +1,132 @@
+#include "tools/quorate/restore/apply.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <tuple>
+#include <vector>
+
+#include "adapters/base/full_disk.hpp"
+#include "adapters/base/json_field.hpp"
+#include "tools/quorate/merge.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/upload.hpp"
+
+namespace quorate::cli {
+namespace {
+
+// Agents that have just been started, or restarted, answer within this time.
+constexpr Span seed_patience = seconds(30);
+
+// The title shows a repeated command which plan the record's operation belongs to.
+std::string title_suffix(const std::string& token) { return " (plan " + token + ")"; }
+
+std::string restore_title(const RestorePlan& plan) {
+    constexpr std::size_t name_max = 160;  // the whole title must fit limits::detail_max
+    std::string_view name = plan.name;
+    // The end of a path says most. A byte from 0x80 to 0xbf continues a character of UTF-8.
+    while (name.size() > name_max || (!name.empty() && (name.front() & 0xc0) == 0x80))
+        name.remove_prefix(1);
+    return "restore of " + std::string(name) + title_suffix(plan.token);
+}
+
+struct SeedCandidate {
+    UploadPlace place;
+    bool serves = false;
+    Revision revision;  // 0: its etcd does not answer
+};
+
+// The best first: its database shows whether today's data has authentication.
+std::vector<SeedCandidate> seed_candidates(const nlohmann::json& status) {
+    std::vector<SeedCandidate> found;
+    for (const nlohmann::json& member : field(status, "/members")) {
+        const std::int64_t ordinal = number_field(member, "/ordinal");
+        if (!field(member, "/agent_pid").is_number() || text_field(member, "/phase") == "stuck" ||
+            ordinal >= number_field(status, "/desired"))
+            continue;
+        const auto quota = static_cast<std::uint64_t>(number_field(member, "/quota_bytes"));
+        found.push_back(
+            {{Ordinal{static_cast<std::uint32_t>(ordinal)}, Bytes{quota == 0 ? UINT64_MAX : quota}},
+             field(member, "/ready") == true,
+             Revision{number_field(member, "/revision")}});
+    }
+    std::ranges::stable_sort(found, std::greater(), [](const SeedCandidate& one) {
+        return std::tuple(one.serves, one.revision != Revision{});
+    });
+    return found;
+}
+
+Result<std::vector<SeedCandidate>> await_seed_candidates(Target& target) {
+    for (Polling polling(target, seed_patience); polling.next();)
+        if (const auto status = target.status())
+            if (auto found = seed_candidates(*status); !found.empty()) return found;
+    return unavailable(
+        "no agent answers, and a restore needs at least one; see " + target.command("status"), "");
+}
+
+// Returns the first replica that had room.
+Result<Ordinal> upload_to_seed(const Target& target, const std::vector<SeedCandidate>& candidates,
+                               OperationId id, const RestorePlan& plan) {
+    for (const SeedCandidate& one : candidates) {
+        std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
+        const auto sent = upload_source(target, one.place, id, plan);
+        if (sent) return one.place.seed;
+        if (!is_full_disk(sent.error()) || &one == &candidates.back())
+            return tl::unexpected(sent.error());
+        std::cout << "replica " << one.place.seed.value << " has no room for it" << std::endl;
+    }
+    return unavailable("no replica can take the snapshot", "");
+}
+
+}  // namespace
+
+Result<bool> has_quorum(Target& target) {
+    const nlohmann::json status = QUORATE_TRY(target.status());
+    return std::ranges::any_of(field(status, "/members"), serves_clients);
+}
+
+std::optional<Exit> watch_or_refuse(Target& target, const std::string& token, Span timeout) {
+    const auto status = target.status();
+    if (!status) return target.print_failure(status.error());
+    if (field(*status, "/desired") == 0)
+        return fail(Exit::refused,
+                    "the cluster is paused, and its agents carry out a restore; resume it first. "
+                    "It serves its current data until the restore stops it");
+    // While no agent answers, the one that gets the request refuses it if need be.
+    const auto last = last_operation(target).value_or(std::nullopt);
+    if (!last) return std::nullopt;
+    const bool is_this_plan = last->title.ends_with(title_suffix(token));
+    if (is_this_plan && last->stage == OperationStage::done)
+        return fail(Exit::refused,
+                    last->title + ": was carried out already; to restore again, make a new plan");
+    if (has_ended(*last) || last->stage == OperationStage::reverting) return std::nullopt;
+    if (!is_this_plan)
+        return fail(Exit::refused, "another operation is under way: " + last->title +
+                                       "; wait for it, or cancel it: " + target.command("abort"));
+    std::cout << "this restore is running already" << std::endl;
+    return watch_operation(target, last->id, timeout);
+}
+
+Exit apply_restore(Target& target, const RestorePlan& planned, Span timeout) {
+    const auto candidates = await_seed_candidates(target);
+    if (!candidates) return target.print_failure(candidates.error());
+    RestorePlan plan = planned;
+    for (const SeedCandidate& one : *candidates)
+        plan.served = std::max(plan.served, one.revision);
+    if (planned.served != Revision{} && plan.served > planned.served)
+        std::cout << "the cluster has gone on to revision " << plan.served.value
+                  << " since the plan was made; those writes are set aside as well" << std::endl;
+    const OperationId id = new_operation_id();
+    const auto seed = upload_to_seed(target, *candidates, id, plan);
+    if (!seed) return unusable(seed.error());
+    // The same command may have been typed in another terminal during the upload.
+    if (const auto exit = watch_or_refuse(target, plan.token, timeout)) return *exit;
+    const Exit exit = run_operation(target,
+                                    {id, plan.epoch, OperationStage::open, restore_title(plan), "",
+                                     Restore{*seed, false, plan.without_quorum}},
+                                    timeout);
+    if (exit == Exit::ok) std::cout << "restored " << plan.name << std::endl;
+    return exit;
+}
+
+}  // namespace quorate::cli
