@@ -4,9 +4,10 @@
 
 namespace quorate {
 
-MigrationPhase run_migration(MigrationPhase phase, bool aborts, MigrationPorts& ports) {
+MigrationPhase run_migration(MigrationPhase phase, bool aborts, MigrationPorts& ports,
+                             TaskEnded first) {
     Migration now{phase, aborts};
-    for (TaskEnded ended;;) {
+    for (TaskEnded ended = first;;) {
         const MigrationStep step = step_migration(now, ended);
         const Saved saved = step.next.phase == now.phase ? Saved::yes : ports.save(step.next.phase);
         // A full disk must not leave the source closed, so decide again as for a signal.

@@ -27,7 +27,9 @@ void fold(Migration& migration, const TaskEnded& ended) {
     const auto task = std::exchange(migration.task, std::nullopt);
     auto& progress = migration.progress;
     migration.must_stop |= ended.stop_requested || ended.outcome == TaskOutcome::failed;
+    migration.is_unattended = ended.is_unattended;
     if (task == reopen) migration.reopened = ended.outcome;
+    if (task == hand_over) migration.handed_over = ended.outcome;
     if (ended.outcome != TaskOutcome::done) progress.reset();
     if (!task || ended.outcome != TaskOutcome::done) return;
     switch (*task) {
@@ -38,7 +40,7 @@ void fold(Migration& migration, const TaskEnded& ended) {
         case copy:
             ++migration.copies;
             migration.target_is_empty = false;
-            migration.reopened.reset();
+            migration.reopened = migration.handed_over = std::nullopt;
             progress.emplace().reached = ended.revision;
             return;
         case follow:
@@ -55,6 +57,7 @@ void fold(Migration& migration, const TaskEnded& ended) {
             progress->source_at = ended.revision;
             return;
         case reopen:
+        case hand_over:
             progress.reset();
             return;
     }
@@ -71,6 +74,10 @@ bool copied_too_often(const Migration& now) { return lacks_copy(now) && now.copi
 bool is_reopened(const Migration& now) { return now.reopened == TaskOutcome::done; }
 bool reopening_failed(const Migration& now) { return now.reopened == TaskOutcome::failed; }
 bool may_be_closed(const Migration& now) { return !now.reopened; }
+bool is_unattended(const Migration& now) { return now.is_unattended; }
+bool clients_switch(const Migration& now) { return now.handed_over == TaskOutcome::done; }
+bool switch_is_pending(const Migration& now) { return now.handed_over == TaskOutcome::pending; }
+bool switch_is_unknown(const Migration& now) { return !now.handed_over; }
 bool cannot_finish(const Migration& now) { return must_stop(now) || lacks_copy(now); }
 
 // The rows of the following conditions come after one that answers when there is no copy.
@@ -129,6 +136,7 @@ constexpr Rule<Migration, Migration> rules[] = {
     {G10,  following, falls_behind,       stop,              following, "the source accepts writes faster than the new cluster can replay them; migrate at a quieter time"},
     {G11,  following, is_far_behind,      run<follow>,       following, "replays more changes"},
     {G12,  following, was_never_compared, run<compare>,      following, "compares the content while the source still accepts writes"},
+    {G25,  following, is_unattended,      stop,              following, "no command is waiting to run --then, so the source is not closed to writes"},
     {G13,  following, is_nearly_equal,    run<close>,        closing,   "the new cluster has caught up; makes the source refuse writes"},
 
     {wait, closing,   reopening_failed},
@@ -138,7 +146,14 @@ constexpr Rule<Migration, Migration> rules[] = {
     {G17,  closing,   lacks_last_changes, run<follow>,       closing,   "replays the last changes"},
     {G18,  closing,   needs_comparison,   run<compare>,      closing,   "compares revision and content"},
     {G19,  closing,   fence_is_unchecked, run<check_fence>,  closing,   "checks that the source accepted no further writes"},
-    {G20,  closing,   all_is_equal,       nothing,           done,      "the new cluster matches the source; clients can switch"},
+    {G20,  closing,   all_is_equal,       run<hand_over>,    switching, "the new cluster matches the source; clients can switch"},
+
+    {G26,  switching, switch_is_unknown,  run<hand_over>,    switching, "checks whether clients were switched to the new cluster"},
+    {wait, switching, switch_is_pending},
+    {G27,  switching, clients_switch,     stop,              done,      "the switch has begun; the migration is complete"},
+    {wait, switching, reopening_failed},
+    {G28,  switching, may_be_closed,      run<reopen>,       switching, "no client was switched; makes the source accept writes again"},
+    {G29,  switching, is_reopened,        nothing,           following, "the source accepts writes again"},
 
     {wait, done,      must_stop},
     {G21,  done,      abort_is_wanted,    nothing,           reverting, "reverts to the source; the new cluster keeps its data"},

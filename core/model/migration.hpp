@@ -1,5 +1,5 @@
-// The values of a migration: its phase, what one run of a command has found out, and the tasks that
-// the rules give to that command.
+// The values of a migration: its phase, what one run has found out, and the tasks that the rules
+// give to that run. A run begins with `apply` or `abort`, or when a killed one is resumed.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@ enum class MigrationPhase : std::uint8_t {
     copying,    // the target may hold a copy of the source, or a part of one
     following,  // the target repeats the changes of the source
     closing,    // the source may refuse writes
+    switching,  // the source refuses writes, the target equals it, and clients may be switched
     done,       // the source refuses writes, and clients may use the target
     reverting,  // after done: the source may take writes again
     aborted,    // the source takes writes
@@ -30,12 +31,16 @@ enum class MigrationTask : std::uint8_t {
     check_fence,   // reads the newest revision of the source; fails if it takes writes
     reopen,        // makes the source take writes
     empty_target,
+    hand_over,  // lets clients switch to the target; fails only if none has switched, or ever will
 };
 
 enum class TaskOutcome : std::uint8_t {
     done,
     failed,
-    needs_copy,  // of `follow`: the source no longer has the changes, or etcd refuses their size
+    // Of `follow`: the source no longer has the changes, or etcd refuses their size. Of
+    // `hand_over`: an earlier run was killed before any client switched.
+    needs_copy,
+    pending,  // of `hand_over`: the agents decide it, and a later run takes their result
 };
 
 // How the last task ended.
@@ -44,6 +49,7 @@ struct TaskEnded {
     Revision revision{};  // of the target after copy and follow; otherwise of the source
     Span took{};          // of `follow`: how long it wrote to the target
     bool stop_requested = false;
+    bool is_unattended = false;  // a command is to switch the clients (--then), and none waits
 };
 
 // Of the current copy; a new copy starts without these.
@@ -60,15 +66,17 @@ struct CopyProgress {
 
 struct Migration {
     MigrationPhase phase = MigrationPhase::planned;
-    bool aborts = false;                  // the command is `abort`, not `apply`
-    std::optional<MigrationTask> task{};  // to run next; none: the command ends
+    bool aborts = false;                  // the request is `abort`, not `apply`
+    std::optional<MigrationTask> task{};  // to run next; none: the run ends
 
     bool must_stop = false;  // after a failure or a signal
+    bool is_unattended = false;
     bool target_is_empty = false;
     std::uint32_t copies = 0;
 
-    std::optional<CopyProgress> progress{};  // none: there is no copy that can be continued
-    std::optional<TaskOutcome> reopened{};   // none: not tried since the source was closed
+    std::optional<CopyProgress> progress{};    // none: there is no copy that can be continued
+    std::optional<TaskOutcome> reopened{};     // none: not tried since the source was closed
+    std::optional<TaskOutcome> handed_over{};  // none: not tried in this run, with this copy
 };
 
 }  // namespace quorate

@@ -21,6 +21,8 @@ enum class Mishap : std::uint8_t {
     slow_target,
     unfenced_writer,
     client_of_target,
+    lost_command,  // the one that is to run --then
+    slow_agents,   // of a pod, whose restore is the switch
 };
 
 class MigrationWorld final : MigrationPorts {
@@ -38,6 +40,7 @@ class MigrationWorld final : MigrationPorts {
             command(below(3) == 0);
         odds_ = {};
         const bool aborts = target_is_used_ || below(3) == 0;
+        if (aborts && phase_ == switching) command(aborts);  // may find that clients have switched
         command(aborts);
         expect(phase_ == (aborts ? aborted : done), "a command failed without a fault");
         return life_;
@@ -81,21 +84,20 @@ class MigrationWorld final : MigrationPorts {
     void command(bool aborts) {
         print("command", aborts ? "abort" : "apply");
         const MigrationPhase before = phase_;
-        is_killed_ = reopening_failed_ = false;
+        is_killed_ = reopening_failed_ = is_unattended_ = has_copied_ = false;
         journal_.clear();
         time_of_write_ = milliseconds(happens(Mishap::slow_target) ? 120 : 10);
         if (phase_ == planned && happens(Mishap::client_of_target)) use_target();
         run_migration(phase_, aborts, *this);
 
         expect(migration_replays(before, aborts, journal_), "the journal does not replay");
-        if (phase_ != closing && phase_ != reverting)
+        if (phase_ != closing && phase_ != switching && phase_ != reverting)
             expect(is_closed_ == (phase_ == done),
                    "the phase does not match whether the source accepts writes");
-        else if (!is_killed_ && !reopening_failed_)
+        else if (!is_killed_ && !reopening_failed_ && !(phase_ == switching && is_handed_over_))
             expect(!is_closed_, "the command left the source closed to writes");
         if (phase_ == aborted && !target_is_used_)
             expect(target_.empty(), "abort left a copy in the target");
-        if (phase_ == done) use_target();
         pass(seconds(1));
     }
 
@@ -111,11 +113,7 @@ class MigrationWorld final : MigrationPorts {
         if (dies()) return Saved::unknown;
         if (happens(Mishap::full_disk)) return Saved::no;
         phase_ = phase;
-        if (phase == done) {
-            source_.await_writers();
-            expect(target_ == source_.acknowledged(), "a key was lost, or a deleted key came back");
-            expect(reached_ == source_.newest(), "the revisions of source and target differ");
-        }
+        expect(phase != done || is_handed_over_, "the migration is done, and no client switched");
         return dies() ? Saved::unknown : Saved::yes;
     }
 
@@ -133,13 +131,28 @@ class MigrationWorld final : MigrationPorts {
     TaskEnded run(MigrationTask task) override {
         TaskEnded ended{TaskOutcome::failed};
         if (dies()) return ended;
+        // It uses only files of its own, and finds out what has happened.
+        if (task == MigrationTask::hand_over) return carry_out(task);
         disturb(task);
         // A call may fail before or after it has taken effect.
         if (!happens(Mishap::lost_connection)) ended = carry_out(task);
         if (happens(Mishap::lost_connection)) ended.outcome = TaskOutcome::failed;
         if (task == MigrationTask::reopen) reopening_failed_ = ended.outcome != TaskOutcome::done;
         ended.stop_requested = happens(Mishap::signal);
+        ended.is_unattended = is_unattended_ = is_unattended_ || happens(Mishap::lost_command);
         return ended;
+    }
+
+    TaskOutcome hand_over() {
+        if (is_handed_over_) return TaskOutcome::done;
+        if (!has_copied_) return TaskOutcome::needs_copy;
+        if (is_unattended_ || happens(Mishap::lost_command)) return TaskOutcome::failed;
+        source_.await_writers();
+        expect(target_ == source_.acknowledged(), "a key was lost, or a deleted key came back");
+        expect(reached_ == source_.newest(), "the revisions of source and target differ");
+        is_handed_over_ = true;
+        use_target();
+        return happens(Mishap::slow_agents) ? TaskOutcome::pending : TaskOutcome::done;
     }
 
     void disturb(MigrationTask task) {
@@ -160,10 +173,12 @@ class MigrationWorld final : MigrationPorts {
     TaskEnded carry_out(MigrationTask task) {
         switch (task) {
             case MigrationTask::check_target:
+                is_handed_over_ = false;
                 return done_if(target_.empty() || flaw_ == TaskFlaw::takes_any_target);
             case MigrationTask::copy:
                 empty_target();
                 read_source();
+                has_copied_ = true;
                 pass(seconds(3));
                 return {TaskOutcome::done, Revision{reached_}};
             case MigrationTask::follow: {
@@ -176,6 +191,7 @@ class MigrationWorld final : MigrationPorts {
             case MigrationTask::compare:
                 return done_if(target_ == read_ || flaw_ == TaskFlaw::skips_comparison);
             case MigrationTask::close:
+                expect(!is_unattended_, "the source was closed, and no command waits to switch");
                 source_.await_writers();
                 is_closed_ = true;
                 return {TaskOutcome::done, Revision{source_.newest()}};
@@ -184,8 +200,11 @@ class MigrationWorld final : MigrationPorts {
                     TaskOutcome::done,
                     Revision{flaw_ == TaskFlaw::trusts_the_fence ? reached_ : source_.newest()}};
             case MigrationTask::reopen:
+                expect(!is_handed_over_ || phase_ == reverting, "both stores take writes");
                 is_closed_ = false;
                 return {};
+            case MigrationTask::hand_over:
+                return {hand_over()};
             case MigrationTask::empty_target:
                 empty_target();
                 return {};
@@ -215,6 +234,7 @@ class MigrationWorld final : MigrationPorts {
     bool is_closed_ = false;
     LiveKeys target_;
     bool target_is_used_ = false;
+    bool is_handed_over_ = false;
     Span time_of_write_;              // in the target
     MigrationPhase phase_ = planned;  // as saved
 
@@ -222,6 +242,8 @@ class MigrationWorld final : MigrationPorts {
     LiveKeys read_;  // from the source; the real command keeps a hash of it
     std::int64_t reached_ = 0;
     std::vector<MigrationRecord> journal_;
+    bool has_copied_ = false;
+    bool is_unattended_ = false;
     bool is_killed_ = false;
     bool reopening_failed_ = false;
 };

@@ -4,6 +4,8 @@
 //   - when a migration is done, the target has every acknowledged write and no deleted key;
 //   - the source refuses writes exactly in the phases that say so, also after a kill;
 //   - a command that ends by itself leaves the source open, unless it is done or cannot reach it;
+//   - the source is not closed while no command waits to switch the clients, and is not reopened
+//     unasked after they have switched;
 //   - data that clients wrote to the target before or after a migration is never replaced;
 //   - every command ends, and its journal replays.
 #pragma once

@@ -1,11 +1,9 @@
 // Faults at each moment of `quorate migrate apply`, while clients write to kine. No key is lost or
 // revived, and the control plane is never switched to a cluster that lacks something.
 #include <csignal>
-#include <random>
 #include <sstream>
 
 #include "tests/e2e/support/migration.hpp"
-#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -36,8 +34,8 @@ struct MigrationFault : MigrationUnderLoad,
         expect_migrated();
     }
     void expect_that_another_apply_completes() {
-        start_apply();
-        expect_that_apply_completes();
+        ASSERT_EQ(apply_again(), 0);
+        expect_migrated();
     }
 };
 
@@ -48,18 +46,26 @@ const auto from_all =
 const auto while_open = testing::Values(Moment::following, Moment::closing);
 const auto after_the_copy = testing::Values(Moment::following, Moment::closing, Moment::closed);
 const auto at_any_moment = testing::Values(Moment::copying, Moment::following, Moment::closing,
-                                           Moment::closed, Moment::done);
+                                           Moment::closed, Moment::switching, Moment::done);
 
-// --- apply is killed ---------------------------------------------------------------------------
+// --- Kills -------------------------------------------------------------------------------------
 
 struct MigrationKilled : MigrationFault {};
 INSTANTIATE_TEST_SUITE_P(Long, MigrationKilled, testing::Combine(from_sqlite, at_any_moment),
                          MigrationFault::name);
 
-TEST_P(MigrationKilled, IsResumedByTheSameCommand) {
+TEST_P(MigrationKilled, InItsProcessGoesOnByItself) {
+    run_to_the_moment();
+    signal_migration(SIGKILL);
+    expect_that_apply_completes();
+}
+
+TEST_P(MigrationKilled, InItsCommandLeavesClientsWithAStore) {
     run_to_the_moment();
     apply.kill();
-    EXPECT_TRUE(moment() >= Moment::closed || load->goes_on());
+    signal_migration(SIGCONT);
+    if (await_migration(*cluster) == "done") return expect_migrated();
+    expect_source_serves();
     expect_that_another_apply_completes();
 }
 
@@ -73,33 +79,74 @@ TEST_P(MigrationKilled, WithItsClusterIsResumedAfterARestart) {
 
 using MigrationInterrupted = MigrationUnderLoad;
 
-TEST_F(MigrationInterrupted, AlsoSwitchesTheClientsWhenThePrintedCommandIsTyped) {
+TEST_F(MigrationInterrupted, WithoutItsCommandParksUntilThePrintedOneIsTyped) {
     plan();
     start_apply();
-    hold_at(Moment::following);
     apply.kill();
-    const Ran typed = type(cluster->status()["interrupted"]["go_on"]);
+    signal_migration(SIGCONT);
+    ASSERT_EQ(await_migration(*cluster), "following");
+    expect_source_serves();
+    const Ran typed = type(cluster->status()["migration"]["go_on"]);
     ASSERT_EQ(typed.status, 0) << typed.err;
-    EXPECT_NE(typed.out.find("running: "), std::string::npos) << typed.out;
     expect_migrated();
+}
+
+TEST_F(MigrationInterrupted, GoesOnWhenItsSeedAndItsProcessAreKilled) {
+    plan();
+    start_apply();
+    hold_at(Moment::copying);
+    signal_migration(SIGCONT);
+    cluster->await("the restore", [&] { return cluster->record().operation.has_value(); });
+    cluster->kill_agent(0);
+    signal_migration(SIGKILL);
+    ASSERT_EQ(await_apply(), 0);
+    expect_migrated();
+    for (const Cluster::Words& shows : {Cluster::Words{"explain"}, {"report", "-o", "-"}})
+        EXPECT_NE(cluster->command(shows).out.find("clients can switch"), std::string::npos)
+            << shows[0];
+    const auto journal = cluster->layout().cluster() / "migration.json";
+    EXPECT_EQ(run({quorate_binary(), "replay", journal}).status, 0);
 }
 
 using LongMigrationKilled = MigrationUnderLoad;
 
-// Each kill hits the run that resumes after the last one.
-TEST_F(LongMigrationKilled, AgainAndAgainStillCompletes) {
-    plan({.replicas = 3, .policy = "parallel", .set = {}});
-    std::mt19937 random{test::seed()};
-    for (unsigned kill = 1; kill <= 30 && migration_status(*cluster)["phase"] != "done"; ++kill) {
-        start_apply();
-        apply.resume();
-        // Any moment, also one that no event announces.
-        std::this_thread::sleep_for(std::chrono::milliseconds(random() % (kill * 150)));
-        const int status = apply.stop(SIGKILL);
-        ASSERT_TRUE(status == 0 || status == 128 + SIGKILL) << "run " << kill << ": " << status;
-    }
-    ASSERT_EQ(apply_again(), 0);
+TEST_F(LongMigrationKilled, IsTakenOverByASecondCommandWithoutANewCopy) {
+    plan();
+    start_apply();
+    hold_at(Moment::following);
+    const Epoch copied = cluster->record().epoch;
+    apply.kill();
+    apply.start({"sh", "-c", "quorate() { \"$0\" \"$@\"; }; eval \"$1\"", quorate_binary(),
+                 migration_status(*cluster)["go_on"]},
+                dir / "apply.log");
+    cluster->await("the second command", [&] { return migration_status(*cluster)["go_on"] == ""; });
+    ASSERT_EQ(await_apply(), 0);
     expect_migrated();
+    EXPECT_EQ(cluster->record().epoch, copied);
+}
+
+TEST_F(LongMigrationKilled, IsAbortedFromAnotherTerminal) {
+    plan();
+    start_apply();
+    hold_at(Moment::closed);
+    Process abort({quorate_binary(), "migrate", "abort", "--dir", cluster->layout().root()},
+                  dir / "apply.log");
+    EXPECT_EQ(apply.await_exit(), 8);
+    signal_migration(SIGCONT);
+    ASSERT_EQ(abort.await_exit(), 0);
+    expect_source_serves();
+    EXPECT_TRUE(keys_in(*cluster).empty());
+}
+
+TEST_F(LongMigrationKilled, ReopensTheSourceWhenItsCommandIsSuspended) {
+    plan();
+    start_apply();
+    apply.suspend();
+    signal_migration(SIGCONT);
+    await_migration(*cluster);
+    apply.resume();
+    EXPECT_EQ(apply.await_exit(), 1);
+    expect_source_serves();
 }
 
 TEST_F(LongMigrationKilled, AtItsEndLeavesNoKeyOfItsOwn) {
@@ -108,8 +155,8 @@ TEST_F(LongMigrationKilled, AtItsEndLeavesNoKeyOfItsOwn) {
     hold_at(Moment::following);
     ASSERT_TRUE(connect_to(*database)->run("UPDATE sqlite_sequence SET seq = seq + 1"));
     hold_at(Moment::done);
-    apply.kill();
-    ASSERT_EQ(apply_again(), 0);
+    signal_migration(SIGKILL);
+    ASSERT_EQ(await_apply(), 0);
     expect_migrated();
 }
 
@@ -119,12 +166,12 @@ TEST_F(LongMigrationKilled, KeepsWhatClientsWroteToTheNewClusterSince) {
     plan();
     start_apply();
     hold_at(Moment::closed);
-    apply.kill();
     const Revision last{migration_status(*cluster)["revision"].get<std::int64_t>()};
     const auto client = cluster->serving_client();
     while (std::get<Revision>(client->put("/registry/early", "x", seconds(30))) <= last) {
     }
-    EXPECT_EQ(apply_again(), 5);
+    signal_migration(SIGKILL);
+    EXPECT_EQ(await_apply(), 5);
     EXPECT_TRUE(keys_in(*cluster).contains("/registry/early"));
 }
 
@@ -148,7 +195,7 @@ INSTANTIATE_TEST_SUITE_P(Long, MigrationConnection, testing::Combine(from_server
 TEST_P(MigrationConnection, IsMadeAgainWhenTheDatabaseRestarts) {
     run_to_the_moment();
     database->stop();
-    apply.resume();
+    signal_migration(SIGCONT);
     database->start();
     // After a crash PostgreSQL skips ids, which looks like a write to the closed table.
     if (await_apply() != 0) {
@@ -175,7 +222,7 @@ struct LongMigrationLease : MigrationUnderLoad {
 TEST_F(LongMigrationLease, OutlastsAnOutageOfTheDatabase) {
     copy_with_a_lease();
     database->stop();
-    apply.resume();
+    signal_migration(SIGCONT);
     const auto client = cluster->serving_client();
     const std::int64_t timer = 1;  // a lease without keys makes no revision
     ASSERT_TRUE(
@@ -183,7 +230,7 @@ TEST_F(LongMigrationLease, OutlastsAnOutageOfTheDatabase) {
     cluster->await("the end of a lease that is not renewed", [&] {
         return std::get<Span>(client->lease_granted(timer, seconds(30))) == Span{};
     });
-    apply.suspend();
+    suspend_migration();
     database->start();
     kine->write(key, "del " + key);  // unless kine has; it must not expire during the comparison
     ASSERT_EQ(await_apply(), 0);
@@ -192,9 +239,9 @@ TEST_F(LongMigrationLease, OutlastsAnOutageOfTheDatabase) {
 
 TEST_F(LongMigrationLease, ThatExpiresAfterAKillIsNotTakenForAClient) {
     copy_with_a_lease();
-    apply.kill();
     cluster->await("the end of the lease", [&] { return !keys_in(*cluster).contains(key); });
-    ASSERT_EQ(apply_again(), 0);
+    signal_migration(SIGKILL);
+    ASSERT_EQ(await_apply(), 0);
     expect_migrated();
 }
 

@@ -3,12 +3,14 @@
 
 #include <atomic>
 #include <chrono>
+#include <csignal>
 #include <iostream>
 #include <memory>
 #include <random>
 #include <thread>
 
 #include "adapters/sql/connection.hpp"
+#include "core/base/names.hpp"
 #include "tests/e2e/support/migration.hpp"
 #include "tests/support/databases.hpp"
 #include "tests/support/kine.hpp"
@@ -131,49 +133,69 @@ TEST(MigrationTarget, ThatHoldsKeysByNowIsLeftAsItIs) {
     EXPECT_TRUE(kine.write("/registry/pods/b", "put /registry/pods/b x"));
 }
 
-// A kill leaves either the old store, which takes writes again after `abort`, or the whole new one.
-TEST(LongMigration, WhereverItIsKilledNothingIsLost) {
+enum class Victim : std::uint8_t { command, command_with_then, agent, process };
+
+struct MigrationAtRandom : testing::TestWithParam<Victim> {
+    static std::string name(const testing::TestParamInfo<Victim>& victim) {
+        return std::string(name_of_enumerator(victim.param));
+    }
+};
+INSTANTIATE_TEST_SUITE_P(Long, MigrationAtRandom,
+                         testing::Values(Victim::command, Victim::command_with_then, Victim::agent,
+                                         Victim::process),
+                         MigrationAtRandom::name);
+
+// Only a migration whose --then was lost with its command may park, with the old store in use.
+TEST_P(MigrationAtRandom, EndsByItselfAfterAKill) {
     if (test::Kine::program().empty()) GTEST_SKIP() << "no kine: run tools/kube-versions kine";
     const test::TempDir dir;
     test::Kine kine(dir.path(), test::kine_in(dir / "state.db"));
     kine.start();
     const std::string key = "/registry/pods/counted";
-    ASSERT_TRUE(kine.write(key, "put " + key + " 0"));
     const std::string source = "sqlite:" + (dir / "state.db").string();
+    const int replicas = GetParam() == Victim::agent ? 3 : 1;
     std::mt19937 random{test::seed()};
-    auto cluster =
-        std::make_unique<Cluster>(Cluster::Options{.replicas = 1, .policy = "parallel", .set = {}});
-    int done = 0;
-    for (int kill = 1; kill <= 200; ++kill) {
-        const Ran planned = cluster->command({"migrate", "plan", source, "--output", "json"});
+    std::chrono::steady_clock::duration whole{};  // of the first round, which has no kill
+    for (int round = 0; round <= 20; ++round) {
+        ASSERT_TRUE(kine.write(key, "put " + key + " " + std::to_string(round)));
+        Cluster cluster({.replicas = replicas, .policy = "parallel", .set = {}});
+        const Ran planned = cluster.command({"migrate", "plan", source, "--output", "json"});
         ASSERT_EQ(planned.status, 0) << planned.err;
         const std::string token = Json::parse(planned.out)["token"];
-        const std::chrono::milliseconds moment(random() % 1800);
-        SCOPED_TRACE("kill " + std::to_string(kill) + " after " + std::to_string(moment.count()) +
-                     " ms");
-        Process killed({quorate_binary(), "migrate", "apply", "--token", token, "--dir",
-                        cluster->layout().root()},
-                       dir / "apply.log");
+        const std::filesystem::path switched = dir / ("switched-" + std::to_string(round));
+        Cluster::Words words{quorate_binary(),       "migrate", "apply", "--token", token, "--dir",
+                             cluster.layout().root()};
+        if (GetParam() != Victim::command)
+            words.insert(words.end(), {"--then", "touch " + switched.string()});
+        Process apply(words, dir / "apply.log");
+        ASSERT_TRUE(
+            eventually([&] { return migration_pid(cluster) != 0; }, std::chrono::milliseconds(10)));
+        const auto began = std::chrono::steady_clock::now();
+        const auto moment = whole * (random() % 1000) / 1000;
+        SCOPED_TRACE("round " + std::to_string(round));
         std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
-        killed.kill();
-        const Json seen = cluster->status()["interrupted"];
-        Ran aborted =
-            seen.is_object() ? type(seen["go_back"]) : cluster->command({"migrate", "abort"});
-        if (aborted.status == 5) {  // it was done
-            ++done;
-            ASSERT_EQ(keys_in(*cluster), kine.keys());
-            aborted = cluster->command({"migrate", "abort", "--token", token});
-            cluster = std::make_unique<Cluster>(
-                Cluster::Options{.replicas = 1, .policy = "parallel", .set = {}});
-        } else {
-            cluster->await_steady(1);
-            ASSERT_TRUE(keys_in(*cluster).empty());
+        if (round > 0 && GetParam() == Victim::agent) {
+            cluster.kill_agent(static_cast<int>(random() % 3));
+        } else if (round > 0 && GetParam() == Victim::process) {
+            if (const pid_t pid = migration_pid(cluster); pid != 0) ::kill(pid, SIGKILL);
+        } else if (round > 0) {
+            apply.kill();
         }
-        ASSERT_EQ(aborted.status, 0) << aborted.err;
-        ASSERT_TRUE(kine.write(key, "put " + key + " " + std::to_string(kill)));
-        ASSERT_EQ(kine.keys().at(key).value, std::to_string(kill));
+        if (apply.pid() != 0) {
+            ASSERT_EQ(apply.await_exit(), 0) << text_of(dir / "apply.log") << cluster.picture();
+        }
+        if (round == 0) whole = std::chrono::steady_clock::now() - began;
+
+        const bool is_done = await_migration(cluster) == "done";
+        ASSERT_TRUE(is_done || GetParam() == Victim::command_with_then)
+            << migration_status(cluster);
+        ASSERT_EQ(std::filesystem::exists(switched), is_done && GetParam() != Victim::command);
+        if (!is_done) continue;  // the next round writes to the old store
+        cluster.await_steady(replicas);
+        ASSERT_EQ(keys_in(cluster), kine.keys());
+        ASSERT_EQ(cluster.command({"migrate", "abort", "--token", token}).status, 0);
     }
-    std::cout << done << " of 200 were done before the kill" << std::endl;
+    EXPECT_TRUE(kine.write(key, "put " + key + " last"));
 }
 
 }  // namespace

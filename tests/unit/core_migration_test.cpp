@@ -35,7 +35,25 @@ struct MigrationRules : testing::Test {
 
 TEST_F(MigrationRules, ClientsSwitchAfterTheLastChangesAreCompared) {
     close();
-    EXPECT_EQ(after({at(9), at(8), at(9), ok, at(9)}), "G17 G17 G18 G19 G20");
+    EXPECT_EQ(after({at(9), at(8), at(9), ok, at(9), ok}), "G17 G17 G18 G19 G20 G27");
+}
+
+TEST_F(MigrationRules, TheSourceStaysOpenWhenNoCommandWaitsToSwitchTheClients) {
+    copy();
+    EXPECT_EQ(after({at(6), ok, {.revision = Revision{7}, .is_unattended = true}}), "G12 G11 G25");
+    EXPECT_FALSE(now.task);
+}
+
+TEST_F(MigrationRules, ASwitchThatNoCommandBeginsReopensTheSource) {
+    close();
+    EXPECT_EQ(after({at(7), ok, at(7), failed, ok}), "G18 G19 G20 G28 G29");
+    EXPECT_FALSE(now.task);
+}
+
+TEST_F(MigrationRules, AnAbortThatFindsTheClientsSwitchedDoesNotRevert) {
+    now = {MigrationPhase::switching, true};
+    EXPECT_EQ(after({ok, ok}), "G26 G27");
+    EXPECT_EQ(now.phase, MigrationPhase::done);
 }
 
 TEST_F(MigrationRules, AWriteBehindTheFenceReopensTheSource) {

@@ -30,7 +30,7 @@
 #include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/container/first_process.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migrate_in_pod.hpp"
+#include "tools/quorate/migration/in_pod.hpp"
 #include "tools/quorate/restore/begin_in_pod.hpp"
 #include "tools/quorate/rollout/in_pod.hpp"
 
@@ -306,6 +306,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.certificates =
         agent::certificates_of(config.paths.pki, certificate_names(*pod), config.self);
     keep_secret(client, pod->names, config.paths.pki, *config.certificates);
+    PodMigration migration(*deployed, store, place.notices());
     // Runs both at once, since they wait for different things: the API, the disk, a program.
     const auto prepare = [&](agent::AgentConfig& agent) {
         const auto asked = std::async(std::launch::async, find_etcd, configured->etcd).share();
@@ -322,16 +323,15 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
                             *agent.certificates);
         agent.etcd = agent.backup->etcd = etcd->path;
         agent.etcd_version = etcd->version;
-        const auto migrated =
-            agent.self == Ordinal{0}
-                ? migrate_in_pod(place_in_pod(agent, store), *deployed, *place.notices())
-                : check_migrated({agent.paths.volume}, *deployed);
-        if (!migrated) return static_cast<int>(fail(Exit::snapshot, migrated.error()));
+        if (auto migrates = migration.begin(agent); !migrates)
+            return static_cast<int>(fail(Exit::snapshot, migrates.error()));
         if (auto begun = begin_in_pod(agent, *store); !begun)
             return static_cast<int>(fail(Exit::snapshot, begun.error()));
         return static_cast<int>(Exit::ok);
     };
-    return static_cast<Exit>(agent::run_agent(std::move(config), place, prepare));
+    const int code = agent::run_agent(std::move(config), place, prepare);
+    const auto ended = migration.end();
+    return ended ? static_cast<Exit>(code) : fail(Exit::snapshot, ended.error());
 }
 
 }  // namespace

@@ -28,6 +28,7 @@
 #include "tools/cli/exit.hpp"
 #include "tools/cli/own_program.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/state.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
@@ -149,6 +150,12 @@ void Supervisor::reap() {
         const pid_t pid = ::waitpid(-1, &status, WNOHANG);
         if (pid < 0 && errno == EINTR) continue;
         if (pid <= 0) return;
+        if (pid == migration_.pid) {
+            migration_.pid = 0;
+            if (status == 0) continue;
+            hooks_.print_line("the process of the migration " + how_it_ended(status));
+            migration_.restart_at = migration_.started_at + std::chrono::seconds(1);
+        }
         for (std::uint32_t i = 0; i < slots_.size(); ++i)
             if (slots_[i].pid == pid) ended(i, status);
     }
@@ -343,7 +350,30 @@ void Supervisor::update_endpoints() {
     if (std::exchange(endpoints_, count) != count) hooks_.endpoints_changed(count);
 }
 
+void Supervisor::tend_migration() {
+    const MigrationFiles files(layout_.cluster());
+    const auto now = Clock::now();
+    if (migration_.pid != 0 && stops_ > 0) {
+        if (!std::exchange(migration_.ending, true)) {
+            ::kill(migration_.pid, SIGTERM);
+            migration_.kill_at = now + chrono_of(setup_.choices.grace_period);
+        }
+        if (stops_ > 1 || now >= migration_.kill_at) ::kill(migration_.pid, SIGKILL);
+    }
+    if (migration_.pid != 0 || stops_ > 0 || now < migration_.restart_at ||
+        !present(files.request()))
+        return;
+    // It must start on a full disk too, because the old store may be closed.
+    int output = ::open(files.log().c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (output < 0) output = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+    migration_.started_at = now;
+    migration_.pid = std::max(
+        spawn_agent({"quorate", "migrate", "run", "--dir", layout_.root().string()}, output), 0);
+    ::close(output);
+}
+
 void Supervisor::reconcile() {
+    tend_migration();
     update_endpoints();
     end_surplus();
     for (std::uint32_t i = 0; i < slots_.size(); ++i)
@@ -388,7 +418,7 @@ void Supervisor::run() {
         take_signals();
         reap();
         reconcile();
-        if (stops_ > 0 && all_gone()) break;
+        if (stops_ > 0 && all_gone() && migration_.pid == 0) break;
         std::array<pollfd, 2> waiting{pollfd{signals_, POLLIN, 0}, pollfd{changes_, POLLIN, 0}};
         ::poll(waiting.data(), waiting.size(), wait_ms());
         if (waiting[1].revents != 0) read_settings();

@@ -14,6 +14,8 @@
 // one at a time, the highest first. parallel: all at once. Under both policies a replica that
 // crashed does not wait for the others.
 //
+// While `quorate migrate` has a request, it also runs the process that carries that out.
+//
 // Everything happens on the thread that calls run(), which must be the main thread and must have
 // blocked SIGTERM, SIGINT and SIGCHLD before any other thread was made: agents get SIGTERM when the
 // thread that started them ends (PR_SET_PDEATHSIG).
@@ -80,6 +82,7 @@ class Supervisor {
     void kill_overdue();
     void update_endpoints();
     void tend_etcd_without_agent(std::uint32_t ordinal);
+    void tend_migration();
     bool may_follow(std::uint32_t ordinal);
     bool all_gone() const;
     int wait_ms() const;
@@ -93,6 +96,7 @@ class Supervisor {
     std::optional<Desired> desired_;
     std::string desired_fault_;  // reported once
     std::array<Slot, limits::replicas_max> slots_;
+    Slot migration_;
     int stops_ = 0;  // how many stop signals came: the second one kills the agents
     std::optional<std::uint32_t> leader_;  // at the first stop signal
     Clock::time_point leader_stops_at_;

@@ -11,8 +11,16 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
     suite: 'contract', timeout: 600)
 endforeach
 
-test('migrate_in_pod', executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', 'stopped_etcd_test.cpp',
-  'restored_data_test.cpp',
+migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
+  include_directories: root, link_with: [quorate_cli, adapters_agent, adapters_places], dependencies: [json, threads])
+migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
+  'stopped_etcd_test.cpp',
   include_directories: root, override_options: together,
-  link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads]),
-  suite: 'contract', timeout: 600)
+  link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads])
+foreach name, how : {'migrate_in_pod': ['-Long*', 'contract'], 'migrate_in_pod-long': ['Long*', ['contract', 'long']]}
+  test(name, migrate_in_pod,
+    args: '--gtest_filter=' + how[0],
+    env: {'QUORATE_BINARY': quorate.full_path()},
+    depends: [quorate, migrating_replica],
+    suite: how[1], timeout: 600)
+endforeach

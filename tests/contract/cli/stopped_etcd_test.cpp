@@ -1,5 +1,5 @@
 // A data directory whose etcd is started in the middle of a migration.
-#include "tools/quorate/stopped_etcd.hpp"
+#include "tools/quorate/migration/stopped_etcd.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,13 +2,14 @@
 
 #include <fcntl.h>
 #include <sys/inotify.h>
-#include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 #include <stdexcept>
 #include <system_error>
 
 #include "adapters/migration/source.hpp"
+#include "adapters/places/machine/file_lock.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -35,10 +36,9 @@ class Breakpoint {
 };
 
 // False: it has ended instead.
-bool await_suspension(const Process& process) {
-    siginfo_t info{};
-    ::waitid(P_PID, static_cast<id_t>(process.pid()), &info, WSTOPPED | WEXITED | WNOWAIT);
-    return info.si_code == CLD_STOPPED;
+bool await_suspension(pid_t pid) {
+    return eventually([&] { return stands_still(pid); }, std::chrono::milliseconds(10)) &&
+           alive(pid);
 }
 
 Keys keys_of_member(const Cluster& cluster, int ordinal, std::int64_t at) {
@@ -88,6 +88,22 @@ std::string plan_migration(const Cluster& cluster, const Database& from) {
 
 nlohmann::json migration_status(const Cluster& cluster) {
     return nlohmann::json::parse(cluster.command({"migrate", "status", "--output", "json"}).out);
+}
+
+pid_t migration_pid(const Cluster& cluster) {
+    for (const pid_t pid : processes_about(cluster.layout().root())) {
+        std::string words = text_of("/proc/" + std::to_string(pid) + "/cmdline");
+        std::ranges::replace(words, '\0', ' ');
+        if (words.find(" migrate run ") != std::string::npos) return pid;
+    }
+    return 0;
+}
+
+std::string await_migration(Cluster& cluster) {
+    cluster.await("the end of the migration", [&] {
+        return migration_status(cluster)["runs"] == false && migration_pid(cluster) == 0;
+    });
+    return migration_status(cluster)["phase"];
 }
 
 // --- KineLoad ----------------------------------------------------------------------------------
@@ -147,7 +163,8 @@ std::string KineLoad::lost_or_revived(const Keys& keys) const {
 // --- MigrationUnderLoad ------------------------------------------------------------------------
 
 std::string name_of(Moment moment) {
-    constexpr const char* names[] = {"copying", "following", "closing", "closed", "done"};
+    constexpr const char* names[] = {"copying", "following", "closing",
+                                     "closed",  "switching", "done"};
     return names[static_cast<int>(moment)];
 }
 
@@ -162,7 +179,9 @@ void MigrationUnderLoad::SetUp() {
 
 void MigrationUnderLoad::TearDown() {
     if (HasFailure() && cluster)
-        ADD_FAILURE() << "--- apply\n" << text_of(dir / "apply.log") << cluster->picture();
+        ADD_FAILURE() << "--- apply\n"
+                      << text_of(dir / "apply.log") << cluster->command({"migrate", "explain"}).out
+                      << cluster->picture();
 }
 
 void MigrationUnderLoad::plan(Cluster::Options options) {
@@ -173,19 +192,41 @@ void MigrationUnderLoad::plan(Cluster::Options options) {
     EXPECT_TRUE(load->goes_on());
 }
 
+Cluster::Words MigrationUnderLoad::apply_command() const {
+    return {quorate_binary(),
+            "migrate",
+            "apply",
+            "--token",
+            token_,
+            "--then",
+            "touch " + switched().string(),
+            "--dir",
+            cluster->layout().root()};
+}
+
 void MigrationUnderLoad::start_apply() {
-    apply.start({"sh", "-c", "kill -STOP $$; exec \"$@\"", "sh", quorate_binary(), "migrate",
-                 "apply", "--token", token_, "--then", "touch " + switched().string(), "--dir",
-                 cluster->layout().root()},
-                dir / "apply.log");
-    await_suspension(apply);
+    const auto gate = machine::FileLock::wait(cluster->layout().cluster() / "migration.lock");
+    apply.start(apply_command(), dir / "apply.log");
+    cluster->await("the process of the migration",
+                   [&] { return (migration_ = migration_pid(*cluster)) != 0; });
+    suspend_migration();
+}
+
+void MigrationUnderLoad::signal_migration(int signal) const {
+    if (migration_ != 0 && migration_ == migration_pid(*cluster)) ::kill(migration_, signal);
+}
+
+void MigrationUnderLoad::suspend_migration() const {
+    signal_migration(SIGSTOP);
+    await_suspension(migration_);
 }
 
 void MigrationUnderLoad::hold_at_phase(const std::string& phase) {
     do {
-        const Breakpoint breakpoint(apply.pid(), cluster->layout().cluster());
-        apply.resume();
-        if (!await_suspension(apply)) throw std::runtime_error("apply ended before " + phase);
+        const Breakpoint breakpoint(migration_, cluster->layout().cluster());
+        signal_migration(SIGCONT);
+        if (!await_suspension(migration_))
+            throw std::runtime_error("the migration ended before " + phase);
     } while (migration_status(*cluster)["phase"] != phase);
 }
 
@@ -199,20 +240,21 @@ void MigrationUnderLoad::hold_at(Moment moment) {
     };
     EXPECT_TRUE(load->goes_on());
     signal_members(SIGSTOP);
-    apply.resume();
+    signal_migration(SIGCONT);
     cluster->await("a closed source", [&] { return source_is_closed(); });
-    apply.suspend();
+    suspend_migration();
     signal_members(SIGCONT);
 }
 
 int MigrationUnderLoad::await_apply() {
-    apply.resume();
+    signal_migration(SIGCONT);
     return apply.await_exit();
 }
 
 int MigrationUnderLoad::apply_again() {
-    start_apply();
-    return await_apply();
+    await_migration(*cluster);
+    apply.start(apply_command(), dir / "apply.log");
+    return apply.await_exit();
 }
 
 bool MigrationUnderLoad::source_is_closed() const {

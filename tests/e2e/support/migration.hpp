@@ -1,5 +1,5 @@
-// The common parts of the cases in which a migration meets a fault: kine under write load, an
-// `apply` that can be held at an exact moment, and the checks at the end.
+// The common parts of the cases in which a migration meets a fault: kine under write load, a
+// migration that can be held at an exact moment, and the checks at the end.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -24,6 +24,9 @@ std::unique_ptr<sql::Connection> connect_to(const Database& database);
 // Runs `migrate plan` and returns the token.
 std::string plan_migration(const Cluster& cluster, const Database& from);
 nlohmann::json migration_status(const Cluster& cluster);
+pid_t migration_pid(const Cluster& cluster);  // of `quorate migrate run`; 0: there is none
+// Waits until no migration runs, and returns its phase.
+std::string await_migration(Cluster& cluster);
 
 // Creates, updates and deletes keys through kine, and remembers what was acknowledged.
 class KineLoad {
@@ -47,8 +50,8 @@ class KineLoad {
     std::thread thread_;
 };
 
-// Phases of `migrate status`, and `closed`: the source refuses writes, and the switch is not made.
-enum class Moment { copying, following, closing, closed, done };
+// Phases of `migrate status`, and `closed`: the source refuses writes, and is not compared yet.
+enum class Moment { copying, following, closing, closed, switching, done };
 std::string name_of(Moment moment);
 
 class MigrationUnderLoad : public testing::Test {
@@ -59,11 +62,14 @@ class MigrationUnderLoad : public testing::Test {
 
     // Forms the new cluster, plans the migration, and starts the load.
     void plan(Cluster::Options options = {.replicas = 1, .policy = "parallel", .set = {}});
-    void start_apply();  // suspended before its first instruction
-    // Lets `apply` run, and suspends it at that moment. Throws if it ends before.
+    // Starts `apply` with --then. The cluster's process for it is suspended before its first step.
+    void start_apply();
+    // Lets that process run, and suspends it at that moment. Throws if it ends before.
     void hold_at(Moment moment);
-    int await_apply();  // resumes it, and returns its exit status
-    int apply_again();
+    void signal_migration(int signal) const;  // to that process
+    void suspend_migration() const;
+    int await_apply();  // resumes that process, and returns the exit status of `apply`
+    int apply_again();  // once no migration runs
 
     bool source_is_closed() const;
     // What a failed `apply` must leave: no switch, and a source that takes writes.
@@ -80,10 +86,12 @@ class MigrationUnderLoad : public testing::Test {
 
   private:
     void hold_at_phase(const std::string& phase);
+    Cluster::Words apply_command() const;
     std::filesystem::path switched() const { return dir / "switched"; }  // made by --then
 
     std::string token_;
     int replicas_ = 0;
+    pid_t migration_ = 0;
 };
 
 }  // namespace quorate::e2e

@@ -383,8 +383,9 @@ std::string render_line(const api::Explained& decision, Ordinal replica) {
 }
 
 std::string render_whole(const api::Explained& decision, Ordinal replica) {
-    std::string text = render_time(decision.at) + " replica " + std::to_string(replica.value) +
-                       " event " + std::to_string(decision.seq.value) + "\n";
+    std::string text =
+        render_time(decision.at) + " replica " + std::to_string(replica.value) +
+        (decision.seq == EventSeq{} ? "" : " event " + std::to_string(decision.seq.value)) + "\n";
     text += "    seen      " + decision.observation + "\n";
     if (!decision.rules.empty()) {
         text += "    rules    ";

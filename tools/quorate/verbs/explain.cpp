@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "tools/quorate/kubernetes/picture.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -27,7 +28,8 @@ struct ExplainArguments : TargetArguments {
 // Reads the journal files directly. This does not disturb the agent, reaches back further than its
 // memory, and works when it does not run.
 Result<std::string> decisions_as_json(const std::filesystem::path& path, Ordinal replica,
-                                      const ExplainArguments& arguments) {
+                                      const ExplainArguments& arguments,
+                                      const std::vector<api::Explained>& more = {}) {
     auto source = open_source(path);
     if (!source) return tl::unexpected(source.error());
     const Ordinal owner = replica_of(**source).value_or(replica);
@@ -39,8 +41,9 @@ Result<std::string> decisions_as_json(const std::filesystem::path& path, Ordinal
     const auto decisions = last_decisions(**source, arguments.count(), arguments.which());
     if (!decisions) return tl::unexpected(decisions.error());
     Json list = Json::array();
-    for (const api::Explained& one : *decisions)
-        list.push_back(as_json(one, owner));
+    for (const auto* part : {&*decisions, &more})
+        for (const api::Explained& one : *part)
+            list.push_back(as_json(one, owner));
     return json_line(list);
 }
 
@@ -92,8 +95,11 @@ Exit explain(const ExplainArguments& arguments) {
     if (arguments.event) in_pod.insert(in_pod.end(), {"--event", std::to_string(*arguments.event)});
     if (arguments.last) in_pod.insert(in_pod.end(), {"--last", std::to_string(*arguments.last)});
     const auto replies = target->ask(in_pod, [&](const machine::Layout& layout, Ordinal replica) {
+        // Replica 0 gets the data of a migration.
+        const auto more = replica == Ordinal{0} ? migration_decisions(MigrationFiles(layout))
+                                                : std::vector<api::Explained>();
         return decisions_as_json(is_pod(layout) ? pod_journal_dir : layout.journal(replica),
-                                 replica, arguments);
+                                 replica, arguments, more);
     });
     if (target->home() && replies.empty())
         return fail(Exit::journal, arguments.dir + ": no replica has a journal yet");

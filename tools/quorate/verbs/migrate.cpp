@@ -1,33 +1,23 @@
 // quorate migrate: takes over the content of another store, with all its revisions, while that
 // store goes on to serve. `plan` shows what comes; `apply` needs the token of exactly that plan.
-#include <fcntl.h>
-#include <signal.h>
-#include <unistd.h>
-
-#include <chrono>
+// `apply` and `abort` only ask and watch (migration/on_machine.hpp); `apply` also runs --then.
 #include <iostream>
 #include <nlohmann/json.hpp>
-#include <thread>
 
-#include "adapters/base/lock_holders.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/base/utc_stamp.hpp"
-#include "adapters/places/machine/file_lock.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/interrupted.hpp"
-#include "tools/quorate/migration_run.hpp"
-#include "tools/quorate/migration_source.hpp"
-#include "tools/quorate/migration_state.hpp"
+#include "tools/quorate/migration/on_machine.hpp"
+#include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/migration/source.hpp"
+#include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
-#include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/last_words.hpp"
+#include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -43,25 +33,6 @@ struct MigrateArguments {
     MigrationSource source;
 };
 
-// --- apply -----------------------------------------------------------------------------------
-
-// Runs `apply` or `abort`.
-Exit drive(const machine::Layout& layout, MigrationState& state, bool aborts, Span timeout,
-           const std::string& then = "") {
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state.source, scratch.path(), layout.setup());
-    if (!source) return fail(Exit::usage, source.error());
-    if (!is_switching(state) && state.phase != MigrationPhase::done)
-        if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok)
-            return open;
-    if (!aborts && !is_switching(state))
-        if (const auto agreed = agreed_losses(**source, state.source.give_up); !agreed)
-            return fail(exit_of(agreed.error(), Exit::failed), agreed.error());
-    const Exit ended = run_migration_command(layout, state, aborts, **source, timeout, then);
-    if (is_under_way(state)) std::cerr << render(interrupted_migration(state, in_dir(layout)));
-    return ended;
-}
-
 // After the switch, by `abort SOURCE` or by hand. False also when the source is gone.
 bool source_is_reopened(const machine::Layout& layout, const MigrationState& state) {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
@@ -69,66 +40,170 @@ bool source_is_reopened(const machine::Layout& layout, const MigrationState& sta
     return source && !(*source)->is_closed().value_or(true);
 }
 
-// Only the control plane is left to start, unless the source has been put back into use.
-Exit apply_when_done(const machine::Layout& layout, const MigrationState& state,
-                     const std::string& then) {
-    erase_unused_revision_key(layout);
-    if (then.empty()) return fail(Exit::refused, "this migration is already complete");
-    if (source_is_reopened(layout, state))
-        return fail(Exit::refused, state.source.place +
-                                       ": accepts writes again, so this cluster may be out of "
-                                       "date; migrate into an empty cluster");
-    return run_then(then);
-}
+// One `apply` or `abort`.
+class MigrationCommand {
+  public:
+    explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
 
-// The plan that this token belongs to.
-tl::expected<MigrationState, Exit> planned(const machine::Layout& layout,
-                                           const std::string& token) {
-    auto state = read_migration(layout);
-    if (!state) return tl::unexpected(fail(Exit::usage, state.error()));
-    if (!*state)
-        return tl::unexpected(
-            fail(Exit::usage,
-                 layout.root().string() + ": has no migration plan; run quorate migrate plan"));
-    if ((*state)->token != token)
-        return tl::unexpected(fail(
-            Exit::refused, "the token does not match the latest plan; run quorate migrate plan"));
-    return **state;
-}
+    Exit apply() {
+        if (auto owned = must_own(layout_); !owned) return fail(Exit::usage, owned.error());
+        if (auto runs = must_run(layout_); !runs) return not_running(runs.error());
+        const auto state = planned();
+        if (!state) return fail(Exit::usage, state.error());
+        if (state->token != arguments_.token)
+            return fail(Exit::refused,
+                        "the token does not match the latest plan; run quorate migrate plan");
+        if (!arguments_.then.empty()) {
+            auto lock = clients_.attend();
+            if (!lock) return fail(Exit::refused, lock.error());
+            attendance_.emplace(std::move(*lock));
+        }
+        const auto running = files_.read_request().value_or(std::nullopt);
+        if (running && running->aborts)
+            return fail(Exit::refused,
+                        "this migration is being aborted; see quorate migrate "
+                        "status" +
+                            in_dir(layout_));
+        if (state->phase == MigrationPhase::done) return switch_when_done(*state);
+        // A request without --then would not wait for this command.
+        const bool joins = running && arguments_.source.give_up.empty() &&
+                           (!attendance_ || !running->then.empty());
+        const Exit ended = joins ? watch(running->id) : ask_and_watch(false);
+        // An earlier command has begun the switch, and was killed.
+        if (ended == Exit::ok && attendance_ && !has_switched_) return switch_when_done(*state);
+        return ended;
+    }
 
-// Held by `apply`, so that `abort` ends nothing else.
-std::filesystem::path running_lock(const machine::Layout& layout) {
-    return layout.cluster() / "migration.lock";
-}
+    Exit abort() {
+        if (auto owned = must_own(layout_); !owned) return fail(Exit::usage, owned.error());
+        if (auto home = must_be_home(layout_); !home) return fail(Exit::usage, home.error());
+        if (const auto state = planned(); !state) return fail(Exit::usage, state.error());
+        return ask_and_watch(true);
+    }
 
-Exit apply(const MigrateArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    const machine::Layout layout = home_at(arguments.dir);
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone)
-        return fail(Exit::refused, "another migration or restore of this cluster is running");
-    const auto running = machine::FileLock::attempt(running_lock(layout));
-    if (!running) return fail(Exit::refused, running.error());
-    auto state = planned(layout, arguments.token);
-    if (!state) return state.error();
-    if (state->phase == MigrationPhase::done)
-        return apply_when_done(layout, *state, arguments.then);
-    if (auto unused = must_have_no_client_writes(layout, *state); !unused)
-        return fail(Exit::refused, unused.error());
-    state->then = arguments.then;
-    for (const LossKind kind : arguments.source.give_up)
-        state->source.give_up.push_back(kind);
-    return drive(layout, *state, false, *timeout, arguments.then);
-}
+  private:
+    Result<MigrationState> planned() const {
+        QUORATE_TRY(must_not_be_in_a_pod(layout_, "configure the migration in the Helm values"));
+        auto state = QUORATE_TRY(files_.read_state());
+        if (state) return std::move(*state);
+        return refused("has no migration plan; run quorate migrate plan", layout_.root());
+    }
 
-// --- status and abort ------------------------------------------------------------------------
+    Exit ask_and_watch(bool aborts) {
+        const auto timeout = duration_of("--timeout", arguments_.timeout);
+        if (!timeout) return Exit::usage;
+        MigrationRequest request{
+            new_operation_id(),        arguments_.token, aborts, arguments_.then,
+            arguments_.source.give_up, *timeout,         {},     {}};
+        add_surroundings(request);
+        if (auto asked = files_.submit(request); !asked) return fail(Exit::failed, asked.error());
+        // The old store must get its writes back also if the new cluster does not start.
+        if (aborts && !running_up(layout_))
+            if (auto served = serve_migration_request(layout_); !served)
+                return fail(Exit::failed, served.error());
+        return watch(request.id);
+    }
+
+    Exit watch(OperationId id) {
+        const LastWords words("stopped watching; the cluster goes on: see quorate migrate status" +
+                              in_dir(layout_));
+        const FolderChanges changes(files_.folder());
+        Result<bool> switched = false;
+        for (;; changes.await(seconds(1))) {
+            // In this order, because the result is saved before the request is deleted.
+            const bool is_served = running_up(layout_) || is_held(files_.lock());
+            const auto request = files_.read_request();
+            const auto state = planned();
+            if (!state) return fail(Exit::failed, state.error());
+            if (!request) return fail(Exit::failed, request.error());
+            print_steps(*state, id);
+            if (state->result.request == id) {
+                const Exit ended = print_result(state->result);
+                return switched ? ended : fail(Exit::failed, switched.error());
+            }
+            if (!*request)
+                return fail(Exit::failed, files_.state().string() +
+                                              ": the migration has stopped, and could not save "
+                                              "why; free up space on that disk, and try again");
+            if ((*request)->id != id && !has_switched_)
+                return fail(Exit::cancelled, (*request)->aborts
+                                                 ? "the migration is being aborted"
+                                                 : "another `migrate apply` has taken over");
+            if (!is_served)
+                return fail(Exit::unreachable,
+                            "the cluster is no longer running; the migration goes on after "
+                            "quorate up" +
+                                in_dir(layout_));
+            if (attendance_ && !has_switched_ && state->phase == MigrationPhase::switching &&
+                clients_.is_offered())
+                switched = take_offer();
+        }
+    }
+
+    Result<bool> take_offer() {
+        std::cout << "running: " << arguments_.then << std::endl;
+        const auto taken = clients_.take_offer(arguments_.then, *attendance_);
+        has_switched_ = !taken || *taken;
+        return taken;
+    }
+
+    void print_steps(const MigrationState& state, OperationId id) {
+        std::size_t number = 0;
+        for (const MigrationRun& run : state.runs)
+            for (const auto& [record, at, detail] : run.entries) {
+                if (run.request != id || ++number <= printed_entries_) continue;
+                printed_entries_ = number;
+                if (!detail.empty() && record.ended.outcome != TaskOutcome::failed) warn(detail);
+                for (const RuleId rule : record.rules)
+                    if (std::exchange(printed_rule_, rule) != rule)
+                        std::cout << because_of(rule) << std::endl;
+            }
+    }
+
+    Exit print_result(const MigrationResult& result) const {
+        if (result.exit == 0) {
+            std::cout << result.message << std::endl;
+            return Exit::ok;
+        }
+        const Exit exit = fail(static_cast<Exit>(result.exit), result.message);
+        if (const auto report = unfinished_migration(layout_); report && !report->runs)
+            std::cerr << next_steps(*report);
+        return exit;
+    }
+
+    // Only the control plane is left to start, unless the source has been put back into use.
+    Exit switch_when_done(const MigrationState& state) {
+        if (!attendance_) {
+            if (!clients_.is_unfinished() || clients_.is_attended())
+                return fail(Exit::refused, "this migration is already complete");
+            if (auto noted = clients_.finish_by_hand(); !noted)
+                return fail(Exit::failed, noted.error());
+            std::cout << "the migration is complete" << std::endl;
+            return Exit::ok;
+        }
+        if (source_is_reopened(layout_, state))
+            return fail(Exit::refused, state.source.place +
+                                           ": accepts writes again, so this cluster may be out of "
+                                           "date; migrate into an empty cluster");
+        if (auto offered = clients_.offer(); !offered) return fail(Exit::failed, offered.error());
+        const auto taken = take_offer();
+        if (!taken) return fail(Exit::failed, taken.error());
+        return *taken ? Exit::ok : fail(Exit::failed, "--then could not be started; try again");
+    }
+
+    const MigrateArguments& arguments_;
+    const machine::Layout layout_ = home_at(arguments_.dir);
+    const MigrationFiles files_{layout_};
+    const ClientSwitch clients_{files_.folder()};
+    std::optional<machine::FileLock> attendance_;  // only with --then
+    bool has_switched_ = false;
+    std::size_t printed_entries_ = 0;
+    RuleId printed_rule_{};
+};
 
 Exit status(const MigrateArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    const auto state = read_migration(layout);
+    const auto state = MigrationFiles(layout).read_state();
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
         std::cout << "no migration was planned in " << layout.root().string()
@@ -136,12 +211,14 @@ Exit status(const MigrateArguments& arguments) {
         return Exit::ok;
     }
     const MigrationState& now = **state;
+    const auto unfinished = unfinished_migration(layout);
     if (arguments.output == "json") {
-        std::cout << json_lines({{"source", now.source.place},
-                                 {"phase", name_of_enumerator(now.phase)},
-                                 {"runs", is_held(layout.cluster() / "restore.lock")},
-                                 {"revision", now.revision.value}})
-                  << std::endl;
+        const MigrationReport ended{now.source.place, now.phase, now.revision, false, "", "", ""};
+        std::cout << json_lines(json_of(std::optional(unfinished.value_or(ended)))) << std::endl;
+        return Exit::ok;
+    }
+    if (unfinished) {
+        std::cout << render(unfinished) << std::flush;
         return Exit::ok;
     }
     std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
@@ -151,47 +228,10 @@ Exit status(const MigrateArguments& arguments) {
             << (source_is_reopened(layout, now)
                     ? "; the old store accepts writes again, so this cluster may be out of date"
                     : "; an API server that still uses this store cannot write");
-    std::cout << "\n" << render(find_interrupted(layout)) << std::flush;
+    else if (now.result.exit != 0)
+        std::cout << "; the last attempt failed: " << now.result.message;
+    std::cout << std::endl;
     return Exit::ok;
-}
-
-Exit explain_migration(const MigrateArguments& arguments) {
-    const machine::Layout layout = home_at(arguments.dir);
-    const auto state = read_migration(layout);
-    if (!state) return fail(Exit::failed, state.error());
-    if (!*state) return fail(Exit::usage, layout.root().string() + ": no migration found");
-    bool replays = true;
-    for (const auto& [began_in, aborts, records, times] : (*state)->commands) {
-        std::cout << (aborts ? "abort" : "apply") << ", from phase " << name_of_enumerator(began_in)
-                  << ":\n";
-        for (std::size_t index = 0; index < records.size(); ++index) {
-            const std::string at = "  " + utc_stamp_ms(times[index]) + "  ";
-            const auto& [ended, rules] = records[index];
-            if (ended.outcome == TaskOutcome::failed) std::cout << at << "this step failed\n";
-            if (ended.stop_requested) std::cout << at << "interrupted\n";
-            for (const RuleId rule : rules)
-                std::cout << at << because_of(rule) << " (" << rule_name(rule) << ")\n";
-        }
-        replays &= migration_replays(began_in, aborts, records);
-    }
-    std::cout.flush();
-    return replays ? Exit::ok
-                   : fail(Exit::journal,
-                          "this release makes different decisions from those in the journal");
-}
-
-// Ends the `apply` that runs.
-Result<void> end_running(const machine::Layout& layout) {
-    const std::filesystem::path lock = running_lock(layout);
-    for (int tenths_left = 300; tenths_left > 0; --tenths_left) {
-        if (machine::FileLock::attempt(lock)) return {};
-        const int file = ::open(lock.c_str(), O_RDONLY | O_CLOEXEC);
-        const pid_t holder = flock_holder(file);
-        ::close(file);
-        if (holder > 0) ::kill(holder, SIGTERM);
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));  // it is not our child
-    }
-    return unavailable("is locked by another command that did not exit after SIGTERM", lock);
 }
 
 // An old store whose new cluster is gone.
@@ -203,29 +243,6 @@ Exit reopen(const MigrationSource& place) {
     if (auto reopened = (*source)->reopen(); !reopened) return fail(Exit::failed, reopened.error());
     std::cout << (*source)->name() << " accepts writes as before" << std::endl;
     return Exit::ok;
-}
-
-Exit abort(const MigrateArguments& arguments) {
-    if (!arguments.source.place.empty()) return reopen(arguments.source);
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    const machine::Layout layout = home_at(arguments.dir);
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    if (auto ended = end_running(layout); !ended) return fail(Exit::failed, ended.error());
-    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone)
-        return fail(Exit::refused, "another migration or restore of this cluster is running");
-    auto found = read_migration(layout);
-    if (!found) return fail(Exit::failed, found.error());
-    if (!*found) return fail(Exit::usage, layout.root().string() + ": no migration found");
-    MigrationState& state = **found;
-    if (state.phase == MigrationPhase::done && arguments.token != state.token)
-        return fail(Exit::refused,
-                    "this migration is already complete, and clients may have written to the new "
-                    "cluster since. To use the old store again without these writes, add --token " +
-                        state.token);
-    return drive(layout, state, true, *timeout);
 }
 
 }  // namespace
@@ -242,21 +259,23 @@ void add_migrate(const Verb& program) {
     };
     add_migrate_plan(verb);
 
-    const Verb applied = add("apply", "carries out the plan");
+    const Verb applied = add("apply", "has the cluster carry out the plan, and watches it");
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     applied.add_option("--then", arguments->then,
-                       "command that starts the control plane with the new etcd, run at the end");
+                       "command that starts the control plane with the new etcd; the old store is "
+                       "closed only while a `migrate apply` waits to run it");
     add_give_up(applied, arguments->source.give_up);
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
-    applied.runs([arguments] { return apply(*arguments); });
+    applied.runs([arguments] { return MigrationCommand(*arguments).apply(); });
 
     const Verb shown = add("status", "prints the progress of the migration");
     add_output(shown, arguments->output);
     shown.runs([arguments] { return status(*arguments); });
 
-    add("explain", "prints each decision of the latest migrate commands, with its rule")
-        .runs([arguments] { return explain_migration(*arguments); });
+    add("explain", "prints each decision of the migration, with its rule").runs([arguments] {
+        return replay_migration(MigrationFiles(home_at(arguments->dir)), false);
+    });
 
     const Verb aborted =
         add("abort", "cancels the migration; the old store accepts writes as before");
@@ -265,7 +284,16 @@ void add_migrate(const Verb& program) {
     add_source(aborted, arguments->source);
     aborted.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
-    aborted.runs([arguments] { return abort(*arguments); });
+    aborted.runs([arguments] {
+        if (!arguments->source.place.empty()) return reopen(arguments->source);
+        return MigrationCommand(*arguments).abort();
+    });
+
+    add("run", "carries out what apply or abort has asked for; used by quorate up")
+        .runs([arguments] {
+            const auto served = serve_migration_request(home_at(arguments->dir));
+            return served ? Exit::ok : fail(Exit::failed, served.error());
+        });
 
     add_migrate_back(verb);
 }

@@ -13,12 +13,11 @@
 #include "adapters/migration/survey.hpp"
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/file_lock.hpp"
-#include "tools/cli/printable.hpp"
-#include "tools/quorate/from_snapshot.hpp"
+#include "adapters/revisions/users.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration_run.hpp"
-#include "tools/quorate/migration_source.hpp"
+#include "tools/quorate/migration/on_machine.hpp"
+#include "tools/quorate/migration/source.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -61,19 +60,12 @@ struct Capacity {
 
 // With the losses that come of putting the copy into the new cluster.
 Result<Trial> with_users(Trial trial, const fs::path& copy, const machine::Layout& layout) {
-    const auto setup = read_setup(layout.setup());
-    if (!setup) return tl::unexpected(setup.error());
-    if (!*setup) return refused("is not set up; run quorate up", layout.root());
-    const auto place = place_on_one_machine(layout, **setup);
-    if (!place) return tl::unexpected(place.error());
-    const auto facts = auth_facts_at(*place, copy);
-    if (!facts) return tl::unexpected(facts.error());
-    const auto users = revisions::read_users(copy);
-    if (!users) return tl::unexpected(users.error());
-    trial.users = *users;
-    trial.auth = auth_step(*facts);
-    trial.losses = losses_of(*facts);
-    const auto own = revisions::read_users(place->volume.root / "etcd/member/snap/db");
+    const agent::Seed seed = QUORATE_TRY(migration_seed(layout));
+    const AuthFacts facts = QUORATE_TRY(agent::auth_facts_at(seed, copy));
+    trial.users = QUORATE_TRY(revisions::read_users(copy));
+    trial.auth = auth_step(facts);
+    trial.losses = losses_of(facts);
+    const auto own = revisions::read_users(seed.volume.root / "etcd/member/snap/db");
     if (own && !own->are_none())
         trial.losses.push_back(
             {LossKind::users, "would replace the users and roles that the new cluster has now"});
@@ -144,7 +136,7 @@ Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& tria
 }
 
 // The last round of changes, whatever the size of the database.
-constexpr Span expected_stop = milliseconds(300);
+constexpr Span expected_stop = quorate::milliseconds(300);
 
 // The data is written and read once for the copy, and once more for each replica. The comparison
 // reads it again.
@@ -186,7 +178,7 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
     if (!trial.users.are_none())
         std::cout << "etcd's users (" << trial.users.users.size() << ") and roles ("
                   << trial.users.roles.size() << ") are migrated; do not change them meanwhile\n";
-    if (trial.auth == AuthStep::admit_agents) std::cout << admission_in_words() << "\n";
+    if (trial.auth == AuthStep::admit_agents) std::cout << agent::admission_in_words() << "\n";
     for (const Loss& loss : trial.losses)
         std::cout << "will give up " << word_of(loss.kind) << ": " << loss.text << "\n";
     if (survey.short_leases > 0)
@@ -247,11 +239,18 @@ Exit plan_migration(const PlanArguments& arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto alone = machine::FileLock::attempt(layout.cluster() / "restore.lock");
-    if (!alone) return fail(Exit::refused, "a migration or restore of this cluster is running");
+    const MigrationFiles files(layout);
+    const auto alone = machine::FileLock::attempt(files.lock());
+    if (!alone || present(files.request()))
+        return fail(Exit::refused,
+                    "a migration into this cluster is running; see quorate migrate "
+                    "status" +
+                        in_dir(layout));
     const Json status = cluster_status(layout);
-    if (const auto target = empty_cluster(layout, status); !target)
-        return fail(Exit::refused, target.error());
+    const auto member = serving_member(layout, status);
+    if (!member) return fail(Exit::refused, member.error());
+    if (auto empty = must_be_empty(layout, *member); !empty)
+        return fail(Exit::refused, empty.error());
 
     MigrationState state;
     state.source = with_absolute_paths(arguments.source);
@@ -259,7 +258,9 @@ Exit plan_migration(const PlanArguments& arguments) {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     auto source = open_source(state.source, scratch.path(), layout.setup());
     if (!source) return fail(Exit::usage, source.error());
-    if (const Exit open = must_take_writes(**source, state.source); open != Exit::ok) return open;
+    if (auto open = must_take_writes(**source, state.source); !open)
+        return fail(open.error().kind == FailureKind::refused ? Exit::refused : Exit::usage,
+                    open.error());
     const auto losses = agreed_losses(**source, state.source.give_up);
     if (!losses) return fail(exit_of(losses.error(), Exit::failed), losses.error());
     auto trial = try_copy(**source, layout);
@@ -275,7 +276,7 @@ Exit plan_migration(const PlanArguments& arguments) {
     const auto capacity = check_capacity(layout, *trial);
     if (!capacity) return fail(Exit::refused, capacity.error());
 
-    if (auto written = write_migration(layout, state); !written)
+    if (auto written = files.write_state(state); !written)
         return fail(Exit::failed, written.error());
     if (arguments.output == "json")
         std::cout << json_lines(plan_as_json(*trial, *capacity, state.token)) << std::endl;
@@ -286,21 +287,6 @@ Exit plan_migration(const PlanArguments& arguments) {
 }
 
 }  // namespace
-
-Exit must_take_writes(migration::Source& source, const MigrationSource& place) {
-    const auto closed = source.is_closed();
-    if (!closed) return fail(Exit::usage, closed.error());
-    if (!*closed) return Exit::ok;
-    // An etcd is closed by the same alarm that it raises itself for damage.
-    const std::string doubt = place.place.starts_with("http")
-                                  ? "; if this etcd was never migrated, its members have "
-                                    "inconsistent data: repair it first"
-                                  : "";
-    return fail(Exit::refused, source.name() +
-                                   ": refuses writes, probably because it was migrated; to use it "
-                                   "again: quorate migrate abort " +
-                                   as_word(place.place) + doubt);
-}
 
 Option add_source(const Verb& verb, MigrationSource& source) {
     verb.add_option(

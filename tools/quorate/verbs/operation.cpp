@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "adapters/status/operation_report.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
@@ -16,6 +17,11 @@ Exit abort_operation(const TargetArguments& arguments) {
     const auto running = last_operation(*target);
     if (!running) return target->print_failure(running.error());
     if (!*running || has_ended(**running)) {
+        if (const auto& home = target->home())
+            if (const auto migration = unfinished_migration(*home);
+                migration && !migration->go_back.empty())
+                return fail(Exit::refused,
+                            "a migration is unfinished; to cancel it: " + migration->go_back);
         std::cout << "no operation is running; nothing was changed" << std::endl;
         return Exit::ok;
     }

@@ -6,6 +6,7 @@
 
 #include "replay/timeline.hpp"
 #include "tools/cli/commit.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 #include "tools/quorate/whole_journal.hpp"
@@ -14,6 +15,9 @@ namespace quorate::cli {
 namespace {
 
 Exit replay_journal(const std::string& path, bool quiet) {
+    const std::filesystem::path file = path;
+    if (const MigrationFiles files(file.parent_path()); files.state() == file)
+        return replay_migration(files, quiet);
     const auto source = open_source(path);
     if (!source) return fail(Exit::journal, source.error());
     const auto whole = WholeJournal::of(**source);
@@ -35,7 +39,8 @@ void add_replay(const Verb& program) {
     auto quiet = std::make_shared<bool>(false);
     const Verb verb =
         program.add_verb("replay", "replays a journal and checks that the decisions match");
-    verb.add_option("path", *path, "a journal directory or an exported file").required();
+    verb.add_option("path", *path, "a journal directory, an exported file, or a migration.json")
+        .required();
     verb.add_flag("--quiet", *quiet, "print only the result, without the timeline");
     verb.runs([path, quiet] { return replay_journal(*path, *quiet); });
 }

@@ -15,6 +15,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/verbs/journal.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -39,6 +40,7 @@ struct ReportSources {
     std::string name;
     std::vector<incident::Account> accounts;
     std::vector<std::string> notes;
+    std::vector<api::Explained> migration;  // its steps, which have a journal of their own
 };
 
 Result<void> read_account(const fs::path& path, ReportSources& into) {
@@ -83,6 +85,8 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
                 path +
                     ": not found; specify a cluster directory, exported journals, or --namespace");
         into.name += (into.name.empty() ? "" : ", ") + home_at(path).root().filename().string();
+        std::ranges::move(migration_decisions(MigrationFiles(home_at(path))),
+                          std::back_inserter(into.migration));
         for (const fs::path& one : journals_at(path))
             if (const auto read = read_account(one, into); !read)
                 into.notes.push_back("Left out: " + text_of(read.error()));
@@ -124,6 +128,19 @@ Exit fail_without_events(const ReportSources& sources) {
                                    (sources.notes.empty() ? "" : ". " + sources.notes.front()));
 }
 
+void add_migration_steps(const std::vector<api::Explained>& steps, incident::Incident& into) {
+    for (const api::Explained& step : steps)
+        if (step.at >= into.from && !step.reason.empty())
+            into.entries.push_back({step.at,
+                                    Ordinal{0},
+                                    incident::Kind::action,
+                                    "migration: " + step.reason,
+                                    {},
+                                    step.observation});
+    std::ranges::stable_sort(into.entries, {}, &incident::Entry::at);
+    if (!into.entries.empty()) into.to = std::max(into.to, into.entries.back().at);
+}
+
 Exit write_incident(const ReportArguments& arguments, Reach reach) {
     const bool remote =
         reach == Reach::by_kubectl || !arguments.passed.empty() || !arguments.name.empty();
@@ -148,6 +165,7 @@ Exit write_incident(const ReportArguments& arguments, Reach reach) {
     if (found.events == 0) return fail_without_events(sources);
     found.name = sources.name;
     found.notes = sources.notes;
+    add_migration_steps(sources.migration, found);
     for (const std::string& note : found.notes)
         warn(note);
     const std::string page = incident::page_of(found);

@@ -12,6 +12,7 @@
 #include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/state.hpp"
 #include "tools/quorate/partial_restore.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
@@ -119,6 +120,10 @@ Exit apply(const RestoreArguments& arguments) {
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    if (present(MigrationFiles(layout).request()))
+        return fail(Exit::refused,
+                    "a migration into this cluster is running; see quorate migrate status" +
+                        in_dir(layout));
     auto plan = read_restore_plan(layout);
     if (!plan) return fail(Exit::usage, plan.error());
     if (plan->token != arguments.token)

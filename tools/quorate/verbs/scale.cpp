@@ -3,7 +3,6 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration_state.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -41,12 +40,6 @@ Exit scale(const ScaleArguments& arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    if (const auto migration = read_migration(layout);
-        migration && *migration && is_under_way(**migration))
-        return fail(Exit::refused,
-                    "a migration into this cluster is in progress or was interrupted: see quorate "
-                    "migrate status" +
-                        in_dir(layout));
     auto before = machine::read_desired(layout.desired());
     if (!before) return fail(Exit::failed, before.error());
     Desired desired = before->value_or(Desired{});

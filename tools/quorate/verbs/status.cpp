@@ -3,8 +3,8 @@
 #include <iostream>
 
 #include "adapters/places/machine/desired.hpp"
-#include "tools/quorate/interrupted.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -53,13 +53,13 @@ Exit status(const StatusArguments& arguments) {
     const machine::Layout& layout = *target->home();
     if (arguments.own) return own(layout);
     nlohmann::json status = cluster_status(layout);
-    const auto interrupted = find_interrupted(layout);
+    const auto migration = unfinished_migration(layout);
     if (arguments.output == "json") {
-        status["interrupted"] = json_of(interrupted);
+        status["migration"] = json_of(migration);
         std::cout << json_lines(status) << std::endl;
         return Exit::ok;
     }
-    std::cout << render_status(status, Colour::none) << render(interrupted);
+    std::cout << render_status(status, Colour::none) << render(migration);
     std::cout << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = machine::read_desired(layout.desired()); !desired)

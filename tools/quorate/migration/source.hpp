@@ -6,7 +6,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/migration/source.hpp"
-#include "tools/quorate/migration_state.hpp"
+#include "tools/quorate/migration/state.hpp"
 
 namespace quorate::cli {
 
@@ -23,6 +23,14 @@ Result<std::unique_ptr<migration::Source>> open_source(const MigrationSource& so
 
 // What the source holds now and no copy has. Refused: some of it lacks consent.
 Result<std::vector<Loss>> agreed_losses(migration::Source& source, const Consent& consent);
+
+// Refused: the source is closed, so another cluster has taken it over.
+Result<void> must_take_writes(migration::Source& source, const MigrationSource& place);
+
+// The working directory, and the variables that the clients of PostgreSQL, MySQL and OpenSSL read,
+// go from the command to the process that opens the source for it.
+void add_surroundings(MigrationRequest& request);
+void take_surroundings(const MigrationRequest& request);
 
 // For a later command, which may run in another directory.
 MigrationSource with_absolute_paths(MigrationSource source);

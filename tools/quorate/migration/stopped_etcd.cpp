@@ -1,4 +1,4 @@
-#include "tools/quorate/stopped_etcd.hpp"
+#include "tools/quorate/migration/stopped_etcd.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

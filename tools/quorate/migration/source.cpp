@@ -1,9 +1,10 @@
-#include "tools/quorate/migration_source.hpp"
+#include "tools/quorate/migration/source.hpp"
 
 #include <unistd.h>
 
 #include <cctype>
 #include <cerrno>
+#include <cstdlib>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
@@ -11,10 +12,12 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/sql/connection.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/stopped_etcd.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/setup.hpp"
-#include "tools/quorate/stopped_etcd.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -120,6 +123,37 @@ Result<std::vector<Loss>> agreed_losses(migration::Source& source, const Consent
     if (auto agreed = check_consent(*losses, consent, source.name()); !agreed)
         return tl::unexpected(agreed.error());
     return losses;
+}
+
+Result<void> must_take_writes(migration::Source& source, const MigrationSource& place) {
+    if (!QUORATE_TRY(source.is_closed())) return {};
+    // An etcd is closed by the same alarm that it raises itself for damage.
+    const std::string doubt = place.place.starts_with("http")
+                                  ? "; if this etcd was never migrated, its members have "
+                                    "inconsistent data: repair it first"
+                                  : "";
+    return refused(
+        "refuses writes, probably because it was migrated; to use it again: quorate migrate "
+        "abort " +
+            as_word(place.place) + doubt,
+        source.name());
+}
+
+void add_surroundings(MigrationRequest& request) {
+    std::error_code error;
+    request.directory = fs::current_path(error);
+    for (const std::string& variable : whole_environment())
+        for (const char* prefix : {"PG", "MYSQL_", "MARIADB_", "SSL_CERT_", "KRB5", "HOME="})
+            if (variable.starts_with(prefix)) request.environment.push_back(variable);
+}
+
+void take_surroundings(const MigrationRequest& request) {
+    std::error_code ignored;  // only relative paths in the address of a database depend on it
+    fs::current_path(request.directory, ignored);
+    for (const std::string& variable : request.environment) {
+        const std::size_t equals = variable.find('=');
+        ::setenv(variable.substr(0, equals).c_str(), variable.substr(equals + 1).c_str(), 1);
+    }
 }
 
 MigrationSource with_absolute_paths(MigrationSource source) {

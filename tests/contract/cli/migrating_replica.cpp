@@ -1,0 +1,104 @@
+// A replica that migrates as that of a pod does, but keeps its record in files, so that tests need
+// no Kubernetes. It prints its notices and conditions.
+//
+//     migrating_replica DIR PORT_BASE ORDINAL ["URL ..." GIVE_UP [CA CERTIFICATE KEY]]
+#include <iostream>
+#include <set>
+#include <sstream>
+
+#include "adapters/agent/agent.hpp"
+#include "adapters/places/machine_place.hpp"
+#include "tests/support/environment.hpp"
+#include "tools/cli/etcd_binary.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/migration/in_pod.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using Words = std::vector<std::string>;
+
+class Printed final : public Notices, public Conditions {
+  public:
+    void report(Notice notice) override {
+        std::cout << "notice " + notice.reason + ": " + notice.text + "\n" << std::flush;
+    }
+    void are(std::vector<Condition> now) override {
+        for (const Condition& condition : now)
+            if (types_.insert(condition.type).second)
+                std::cout << "condition " + condition.type + "\n" << std::flush;
+    }
+
+  private:
+    std::set<std::string> types_;
+};
+
+std::optional<DeployedEtcd> deployed_in(const Words& words) {
+    if (words.size() < 5) return std::nullopt;
+    DeployedEtcd deployed{{}, {}, consent_of(words[4]).value()};
+    std::istringstream urls(words[3]);
+    for (std::string url; urls >> url;)
+        deployed.members.push_back(url);
+    if (words.size() == 8) deployed.tls = etcd::Tls{words[5], words[6], words[7]};
+    return deployed;
+}
+
+// A machine with the channels to people that a pod has.
+class PrintingPlace final : public agent::Place {
+  public:
+    explicit PrintingPlace(agent::MachinePlace::Spec spec) : machine_(std::move(spec)) {}
+
+    agent::Paths paths() const override { return machine_.paths(); }
+    agent::Network network() const override { return machine_.network(); }
+    std::shared_ptr<RecordStore> store() const override { return machine_.store(); }
+    std::unique_ptr<StoreWatch> watch(Loop& loop) const override { return machine_.watch(loop); }
+    Result<StopTerms> stop_terms() override { return machine_.stop_terms(); }
+    bool has_long_grace() const override { return false; }
+    std::shared_ptr<Notices> notices() const override { return printed_; }
+    std::shared_ptr<Conditions> conditions() const override { return conditions_; }
+
+  private:
+    agent::MachinePlace machine_;
+    const std::shared_ptr<Printed> printed_ = std::make_shared<Printed>();
+    const std::shared_ptr<Conditions> conditions_ =
+        with_migrated(printed_, {machine_.paths().volume});
+};
+
+agent::AgentConfig config_at(const agent::Place& place, Ordinal self) {
+    const auto etcd = find_etcd(test::variable("QUORATE_ETCD")).value();
+    agent::AgentConfig config;
+    config.self = self;
+    config.tls = false;
+    config.paths = place.paths();
+    config.network = place.network();
+    config.etcd = etcd.path;
+    config.etcd_version = etcd.version;
+    config.restore.program = test::variable("QUORATE_BINARY");
+    Policy& policy = config.policy;
+    policy.peers_wait = Span{};  // reports need certificates
+    policy.probe_period = policy.retry_period = policy.catch_up_period = milliseconds(100);
+    policy.stability_window = policy.restart_backoff_max = seconds(1);
+    policy.restart_backoff_min = milliseconds(100);
+    return config;
+}
+
+int run_replica(const Words& words) {
+    const Ordinal self{static_cast<std::uint32_t>(std::stoi(words[2]))};
+    PrintingPlace place(
+        {machine::Layout(words[0]), self, static_cast<std::uint16_t>(std::stoi(words[1])), false});
+    PodMigration migration(deployed_in(words), place.store(), place.notices());
+    const auto prepare = [&](agent::AgentConfig& agent) {
+        if (auto begun = migration.begin(agent); !begun)
+            return static_cast<int>(fail(Exit::snapshot, begun.error()));
+        std::cout << "starts its agent" << std::endl;
+        return 0;
+    };
+    const int code = agent::run_agent(config_at(place, self), place, prepare);
+    const auto ended = migration.end();
+    return ended ? code : static_cast<int>(fail(Exit::snapshot, ended.error()));
+}
+
+}  // namespace
+}  // namespace quorate::cli
+
+int main(int argc, char** argv) { return quorate::cli::run_replica({argv + 1, argv + argc}); }

@@ -1,0 +1,398 @@
+#include "tools/quorate/migration/on_machine.hpp"
+
+#include <algorithm>
+#include <csignal>
+#include <future>
+#include <nlohmann/json.hpp>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/config/settings.hpp"
+#include "adapters/migration/repeater.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/run.hpp"
+#include "tools/quorate/migration/source.hpp"
+#include "tools/quorate/migration/switch.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/setup.hpp"
+
+namespace quorate::cli {
+namespace {
+
+volatile std::sig_atomic_t migration_is_interrupted = 0;
+
+// The cluster serves while it is filled, so the changes of the source are repeated in it.
+class RunningCluster final : public MigrationTarget {
+  public:
+    RunningCluster(const machine::Layout& layout, const MigrationRequest& request,
+                   MigrationState& state)
+        : layout_(layout), request_(request), state_(state) {}
+
+    // From now on a run only takes the steps that leave clients with a store.
+    void stop() { is_stopped_ = true; }
+    bool was_refused() const { return was_refused_; }
+    Span writes_blocked_for() const { return ready_at_ - closing_at_; }
+
+    // Refused: the new cluster of an interrupted migration is in use, for example by an API server
+    // that restarted with its new configuration.
+    Result<void> must_have_no_client_writes(etcd::Client& member) {
+        if (state_.revision == Revision{} ||
+            member.status(ask_deadline).revision <= state_.revision)
+            return {};
+        const auto answer = member.changes(Revision{state_.revision.value + 1}, seconds(2));
+        const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+        // Leases that expire delete their keys.
+        if (changes != nullptr && !changes->empty() &&
+            std::ranges::all_of(*changes, &etcd::Change::deletes))
+            return {};
+        was_refused_ = true;
+        return refused(
+            "a client has written to this cluster since the migration was interrupted, and a new "
+            "copy would overwrite those writes; stop the client, then set its writes aside with: " +
+                cluster_.command("migrate abort"),
+            layout_.root());
+    }
+
+  private:
+    // Of the new cluster. An election takes seconds, and a member that is replaced a minute.
+    static constexpr Span outage_max = minutes(2);
+    static constexpr Span outage_while_closed_max = seconds(30);  // no client can write meanwhile
+
+    bool stop_requested() override {
+        const auto now = files_.read_request();
+        return is_stopped_ || migration_is_interrupted != 0 ||
+               (now && (!*now || (*now)->id != request_.id));
+    }
+    bool is_unattended() override { return !request_.then.empty() && !switch_.is_attended(); }
+
+    Result<Ended> check_empty() override {
+        QUORATE_TRY(switch_.forget());
+        const auto empty = must_be_empty(layout_, QUORATE_TRY(await_leader()));
+        was_refused_ = !empty && empty.error().kind == FailureKind::refused;
+        QUORATE_TRY(empty);
+        return Ended{};
+    }
+
+    Result<Ended> copy(migration::Source& source) override {
+        const ServingMember member = QUORATE_TRY(await_leader());
+        QUORATE_TRY(must_have_no_client_writes(*member.client));
+        const auto write = [&](const std::filesystem::path& to) -> Result<void> {
+            repeater_ = QUORATE_TRY(migration::Repeater::begin(source, to));
+            return {};
+        };
+        const AuthStep auth = QUORATE_TRY(
+            restore("copy of " + source.name(), write, state_.source.give_up, member.origin.epoch));
+        leader_ = QUORATE_TRY(await_leader()).client;
+        return Ended{{TaskOutcome::done, state_.revision = repeater_->reached()},
+                     auth == AuthStep::admit_agents ? agent::admission_in_words() : ""};
+    }
+
+    Result<Ended> make_empty() override {
+        const auto write = [](const auto& to) { return revisions::SnapshotWriter(to).finish(); };
+        // Only the authentication of the copy goes.
+        QUORATE_TRY(restore("an empty store", write, {LossKind::authentication}));
+        return Ended{};
+    }
+
+    Result<Ended> follow(migration::Source& source) override {
+        Result<migration::News> news;
+        during([&] { news = source.news(Span{}); });
+        if (!news && news.error().kind == FailureKind::refused)
+            return Ended{{TaskOutcome::needs_copy}, text_of(news.error())};
+        if (!news) return tl::unexpected(news.error());
+        // Saved first, so that after a kill every later revision is known to be a client's.
+        if (!news->changes.empty()) {
+            state_.revision = news->changes.back().revision;
+            QUORATE_TRY(files_.write_state(state_));
+        }
+        const Instant began = clock::since_boot();
+        if (!QUORATE_TRY(on_leader<bool>([&] { return repeater_->repeat(*leader_, *news); })))
+            return Ended{{TaskOutcome::needs_copy},
+                         source.name() + ": has a change that is too large for one request"};
+        const Span took = clock::since_boot() - began;
+        if (state_.phase == MigrationPhase::following) {
+            repeater_->renew_leases(*leader_);
+            closing_at_ = clock::since_boot();
+        }
+        return Ended{{TaskOutcome::done, state_.revision, took}};
+    }
+
+    Result<Ended> compare() override {
+        QUORATE_TRY(on_leader<void>([&] { return repeater_->compare(*leader_); }));
+        return Ended{};
+    }
+
+    Result<Ended> hand_over() override {
+        if (!repeater_)
+            return Ended{{switch_.withdraw_offer() ? TaskOutcome::done : TaskOutcome::needs_copy}};
+        // Without it, a key of Quorate's would stay in the cluster for ever.
+        static_cast<void>(leader_->erase(migration::unused_revision_key, ask_deadline));
+        ready_at_ = clock::since_boot();
+        const auto offered = request_.then.empty() ? switch_.finish_by_hand() : switch_.offer();
+        during([&] { switch_.await_taker(); });
+        if (switch_.withdraw_offer()) return Ended{};
+        QUORATE_TRY(offered);
+        return unavailable("the command that was to run --then has ended, or is suspended", "");
+    }
+
+    // A database may take longer to restart than a lease lives: that of an API server lasts 15 s.
+    void during(const std::function<void()>& call) override {
+        const auto called = std::async(std::launch::async, call);
+        while (called.wait_for(std::chrono::milliseconds(500)) != std::future_status::ready)
+            repeater_->renew_leases(*leader_);
+    }
+
+    // Moves on to the next leader when the member fails.
+    template <class T>
+    Result<T> on_leader(const std::function<Result<T>()>& call) {
+        Result<T> result = call();
+        Polling polling(cluster_, may_be_closed(state_) ? outage_while_closed_max : outage_max);
+        while (!result && result.error().kind == FailureKind::unavailable && !stop_requested() &&
+               polling.next()) {
+            if (const auto leader = leading_member(layout_, cluster_status(layout_)))
+                leader_ = leader->client;
+            result = call();
+        }
+        return result;
+    }
+
+    // `look` says whether it has come.
+    Result<void> await_cluster(const std::string& what, const std::function<Result<bool>()>& look) {
+        Polling polling(cluster_, request_.timeout);
+        while (!stop_requested() && polling.next())
+            if (QUORATE_TRY(look())) return {};
+        if (stop_requested()) return unavailable("the migration was interrupted", "");
+        if (polling.cluster_has_stopped())
+            return unavailable("is not running; start it: " + cluster_.command("up"),
+                               layout_.root());
+        return unavailable("timed out waiting for " + what + "; see " + cluster_.command("status"),
+                           "");
+    }
+
+    // An earlier run may have left its restore to the agents.
+    Result<void> await_no_operation() {
+        return await_cluster("the end of another operation", [&]() -> Result<bool> {
+            const auto last = last_operation(cluster_);
+            return last && (!*last || has_ended(**last));
+        });
+    }
+
+    Result<ServingMember> await_leader() {
+        QUORATE_TRY(await_no_operation());
+        Result<ServingMember> leader;
+        QUORATE_TRY(await_cluster("a member that serves", [&]() -> Result<bool> {
+            leader = leading_member(layout_, cluster_status(layout_));
+            return leader.has_value();
+        }));
+        return leader;
+    }
+
+    // Has the agents replace the content of the cluster with the snapshot that `write` makes.
+    // `epoch`: as in Operation, so that what a person restores meanwhile is not replaced.
+    Result<AuthStep> restore(const std::string& title,
+                             const std::function<Result<void>(const std::filesystem::path&)>& write,
+                             const Consent& consent, Epoch epoch = {}) {
+        QUORATE_TRY(await_no_operation());
+        const agent::Seed seed = QUORATE_TRY(migration_seed(layout_));
+        Operation request;
+        request.id = new_operation_id();
+        request.epoch = epoch;
+        request.title = "migration: restore of " + title;
+        request.what = Restore{.seed = Ordinal{0}, .keeps_revisions = true};
+        const AuthStep auth = QUORATE_TRY([&]() -> Result<AuthStep> {
+            const auto staging = QUORATE_TRY(agent::Staging::begin_upload(seed.volume, request.id));
+            QUORATE_TRY(write(staging.snapshot()));
+            if (stop_requested()) return unavailable("the migration was interrupted", "");
+            return staging.commit(seed,
+                                  {.title = title, .keeps_revisions = true, .give_up = consent});
+        }());
+        // Until the restore is done, the cluster may hold either copy.
+        state_.revision = repeater_ ? std::max(state_.revision, repeater_->reached()) : Revision{};
+        QUORATE_TRY(files_.write_state(state_));
+        QUORATE_TRY(request_operation(cluster_, request));
+        QUORATE_TRY(await_cluster("the restore", [&] { return is_done(request); }));
+        QUORATE_TRY(await_cluster("all replicas to serve", [&]() -> Result<bool> {
+            const auto status = cluster_status(layout_);
+            // The first replica serves, and lets leases end, long before all of them do.
+            if (const auto member = leading_member(layout_, status); member && repeater_)
+                repeater_->renew_leases(*member->client);
+            return has_come({"steady", std::nullopt}, status);
+        }));
+        return auth;
+    }
+
+    Result<bool> is_done(const Operation& request) {
+        const auto last = last_operation(cluster_);
+        if (!last || !*last || (*last)->id != request.id || !has_ended(**last)) return false;
+        if ((*last)->stage == OperationStage::done) return true;
+        return refused((*last)->failure.empty() ? "was cancelled" : (*last)->failure,
+                       request.title);
+    }
+
+    const machine::Layout& layout_;
+    const MigrationRequest& request_;
+    MigrationState& state_;
+    const MigrationFiles files_{layout_};
+    const ClientSwitch switch_{files_.folder()};
+    Target cluster_{layout_};
+    std::optional<migration::Repeater> repeater_;
+    std::shared_ptr<etcd::Client> leader_;
+    Instant closing_at_;  // since boot
+    Instant ready_at_;
+    bool is_stopped_ = false;
+    bool was_refused_ = false;
+};
+
+class RequestedMigration {
+  public:
+    RequestedMigration(const machine::Layout& layout, const MigrationRequest& request,
+                       MigrationState& state)
+        : layout_(layout), request_(request), state_(state) {}
+
+    // Saves the result before its memory is freed, which would lengthen the stop of writes.
+    Result<void> serve() {
+        state_.result = carry_out();
+        // If the disk is full, the command reports that the result is missing.
+        static_cast<void>(files_.write_state(state_));
+        return files_.retire(request_.id);
+    }
+
+  private:
+    // A process that is killed again and again, perhaps for lack of memory, must not go on for
+    // ever.
+    static constexpr std::ptrdiff_t starts_max = 10;
+
+    MigrationResult result(Exit exit, std::string message) const {
+        return {request_.id, static_cast<int>(exit), std::move(message)};
+    }
+    MigrationResult result(Exit exit, const Failure& failure) const {
+        return result(cluster_.was_refused() ? Exit::refused : exit_of(failure, exit),
+                      text_of(failure));
+    }
+
+    Result<migration::Source*> source() {
+        if (!source_)
+            source_ = QUORATE_TRY(open_source(state_.source, scratch_.path(), layout_.setup()));
+        return source_.get();
+    }
+
+    Result<void> run(bool aborts) {
+        return run_migration_tasks(
+            files_, state_, {request_.id, state_.phase, aborts}, [this] { return source(); },
+            cluster_);
+    }
+
+    MigrationResult carry_out() {
+        if (!request_.aborts && request_.token != state_.token)
+            return result(Exit::refused, "a newer plan has been made; run quorate migrate plan");
+        if (request_.aborts) return abort();
+        state_.then = request_.then;
+        for (const LossKind kind : request_.give_up)
+            state_.source.give_up.push_back(kind);
+        if (state_.phase == MigrationPhase::done) return completed();
+        if (auto possible = check_apply(); !possible)
+            return result(Exit::refused, possible.error());
+        const bool is_hopeless =
+            std::ranges::count(state_.runs, request_.id, &MigrationRun::request) >= starts_max;
+        if (is_hopeless) cluster_.stop();
+        const auto ended = run(false);
+        if (ended) return completed();
+        if (is_hopeless)
+            return result(Exit::failed, "the process of the migration ended unexpectedly " +
+                                            std::to_string(starts_max) + " times; see " +
+                                            files_.log().string());
+        return result(Exit::failed, ended.error());
+    }
+
+    Result<void> check_apply() {
+        if (state_.phase == MigrationPhase::switching) return {};
+        // If the clients have moved by themselves, the source must stay closed.
+        if (state_.phase == MigrationPhase::closing)
+            if (const auto member = leading_member(layout_, cluster_status(layout_)))
+                return cluster_.must_have_no_client_writes(*member->client);
+        if (may_be_closed(state_)) return {};
+        migration::Source& opened = *QUORATE_TRY(source());
+        QUORATE_TRY(must_take_writes(opened, state_.source));
+        QUORATE_TRY(agreed_losses(opened, state_.source.give_up));
+        return {};
+    }
+
+    MigrationResult completed() const {
+        if (!source_ || cluster_.writes_blocked_for() <= Span{})
+            return result(Exit::ok, "the migration is complete");
+        return result(Exit::ok,
+                      source_->name() + " is at revision " + std::to_string(state_.revision.value) +
+                          " and refuses writes; the new cluster has the same data" +
+                          (state_.source.give_up.empty() ? "" : " except for what was given up,") +
+                          " and was ready " +
+                          std::to_string(cluster_.writes_blocked_for().us / 1000) +
+                          " ms after writes were blocked");
+    }
+
+    MigrationResult abort() {
+        // The first run may find that the clients have switched, and then it ends.
+        if (state_.phase == MigrationPhase::switching)
+            if (auto ended = run(true); !ended) return result(Exit::failed, ended.error());
+        if (state_.phase == MigrationPhase::done && request_.token != state_.token)
+            return result(Exit::refused,
+                          "this migration is already complete, and clients may have written to the "
+                          "new cluster since. To use the old store again without these writes, add "
+                          "--token " +
+                              state_.token);
+        if (auto ended = run(true); !ended) return result(Exit::failed, ended.error());
+        return result(Exit::ok, state_.source.place + " accepts writes as before");
+    }
+
+    const machine::Layout& layout_;
+    const MigrationRequest& request_;
+    MigrationState& state_;
+    const MigrationFiles files_{layout_};
+    const Scratch scratch_{scratch_path(layout_.root(), "migration")};
+    std::unique_ptr<migration::Source> source_;
+    RunningCluster cluster_{layout_, request_, state_};
+};
+
+}  // namespace
+
+Result<void> serve_migration_request(const machine::Layout& layout) {
+    const MigrationFiles files(layout);
+    const auto alone = QUORATE_TRY(machine::FileLock::wait(files.lock()));
+    for (const int number : {SIGTERM, SIGINT})
+        std::signal(number, [](int) { migration_is_interrupted = 1; });
+    const auto request = files.read_request();
+    auto state = files.read_state();
+    if (request && !*request) return {};
+    // The command reports a file that cannot be read.
+    if (!request) return files.retire({});
+    if (!state || !*state || (*state)->result.request == (*request)->id)
+        return files.retire((*request)->id);
+    take_surroundings(**request);
+    return RequestedMigration(layout, **request, **state).serve();
+}
+
+Result<agent::Seed> migration_seed(const machine::Layout& layout) {
+    const auto setup = QUORATE_TRY(read_setup(layout.setup()));
+    if (!setup) return refused("is not set up; run quorate up", layout.root());
+    return agent::Seed{{layout.replica(Ordinal{0})},
+                       agent::quota_in_force(agent::extra_arguments_of(setup->choices)),
+                       setup->tls};
+}
+
+Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& member) {
+    const auto keys = member.client->keys("", seconds(30));
+    const auto* found = std::get_if<std::vector<std::string>>(&keys);
+    if (found == nullptr)
+        return unavailable("etcd did not list its keys; see quorate status", layout.root());
+    if (found->empty()) return {};
+    return refused(
+        "already contains keys, which the migration would overwrite; use an empty cluster: quorate "
+        "up --dir ANOTHER",
+        layout.root());
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,22 @@
+// The process that carries out a request of `migrate apply` or `migrate abort` on a machine.
+// `quorate up` starts it as `quorate migrate run` while there is a request, also after a kill.
+#pragma once
+
+#include "adapters/places/machine/layout.hpp"
+#include "adapters/seed/staged_source.hpp"
+#include "tools/quorate/remote/member.hpp"
+
+namespace quorate::cli {
+
+// Saves the result for the commands that watch, and deletes the request. SIGTERM, SIGINT and a
+// newer request end it after the current task, with the source open. Fails only if the request
+// cannot be read or deleted.
+Result<void> serve_migration_request(const machine::Layout& layout);
+
+// Replica 0, which gets the copy.
+Result<agent::Seed> migration_seed(const machine::Layout& layout);
+
+// Refused: the cluster holds keys, which a migration would replace.
+Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& member);
+
+}  // namespace quorate::cli

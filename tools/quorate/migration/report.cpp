@@ -1,0 +1,170 @@
+#include "tools/quorate/migration/report.hpp"
+
+#include <iostream>
+
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/status/json_codec.hpp"
+#include "core/explain.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/switch.hpp"
+
+namespace quorate::agent {
+
+template <>
+struct JsonFields<cli::MigrationReport> {
+    static void of(auto& field, auto& x) {
+        field("source", x.source);
+        field("phase", x.phase);
+        field("revision", x.revision);
+        field("runs", x.runs);
+        field("step", x.step);
+        field("go_on", x.go_on);
+        field("go_back", x.go_back);
+    }
+};
+
+}  // namespace quorate::agent
+
+namespace quorate::cli {
+namespace {
+
+std::string last_migration_step(const MigrationState& state, OperationId request) {
+    std::string step = "begins";
+    for (const MigrationRun& run : state.runs)
+        for (const MigrationEntry& entry : run.entries)
+            if (run.request == request && !entry.record.rules.empty())
+                step = because_of(entry.record.rules.back());
+    return step;
+}
+
+// What a migration's rules were told; empty: nothing but that the last task is done.
+std::string seen_by_migration(const MigrationEntry& entry) {
+    const TaskEnded& ended = entry.record.ended;
+    std::string text = ended.outcome == TaskOutcome::failed ? "this step failed: " : "";
+    text += entry.detail;
+    if (ended.stop_requested) text += text.empty() ? "interrupted" : "; interrupted";
+    return text;
+}
+
+}  // namespace
+
+std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
+    const MigrationFiles files(layout);
+    const auto request = files.read_request().value_or(std::nullopt);
+    const auto state = files.read_state().value_or(std::nullopt);
+    if (!state || is_pod(layout)) return std::nullopt;
+    const ClientSwitch clients(files.folder());
+    const std::string then = request ? request->then : state->then;
+    const std::string apply = "quorate migrate apply --token " + state->token + in_dir(layout);
+    MigrationReport report{state->source.place,
+                           state->phase,
+                           state->revision,
+                           false,
+                           state->result.message,
+                           apply + (then.empty() ? "" : " --then " + as_word(then)),
+                           "quorate migrate abort" + in_dir(layout)};
+    if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
+        if (!clients.is_unfinished()) return std::nullopt;
+        report.go_back += " --token " + state->token;
+        report.runs = clients.is_attended();
+        report.step = report.runs ? "runs --then"
+                                  : "--then has not succeeded, and clients of the old store cannot "
+                                    "write; if you have switched them yourself, run: " +
+                                        apply;
+        if (report.runs) report.go_on.clear();
+    } else if (request && !running_up(layout)) {
+        report.step = "the cluster is not running";
+        report.go_on = "quorate up" + in_dir(layout);
+    } else if (request) {
+        report.runs = true;
+        report.step = last_migration_step(*state, request->id);
+        if (request->aborts) report.go_back.clear();
+        if (then.empty() || clients.is_attended())
+            report.go_on.clear();
+        else
+            report.step += "; will park before the switch, because no command waits to run --then";
+    } else if (!is_under_way(*state)) {
+        return std::nullopt;
+    } else {
+        report.step += may_be_closed(*state) ? "; the old store may refuse writes"
+                                             : "; the old store accepts writes";
+        if (!state->runs.empty() && state->runs.back().aborts)
+            report.go_on = std::exchange(report.go_back, "");
+    }
+    return report;
+}
+
+std::string next_steps(const MigrationReport& report) {
+    return (report.go_on.empty() ? "" : "to continue: " + report.go_on + "\n") +
+           (report.go_back.empty() ? "" : "to cancel: " + report.go_back + "\n");
+}
+
+std::string render(const std::optional<MigrationReport>& report) {
+    if (!report) return "";
+    std::string text = "migration from " + report->source + ": " +
+                       (report->runs ? "" : "parked in the phase ") +
+                       agent::word_for(report->phase);
+    if (report->revision != Revision{})
+        text += ", at revision " + std::to_string(report->revision.value);
+    return text + ": " + report->step + "\n" + next_steps(*report);
+}
+
+nlohmann::json json_of(const std::optional<MigrationReport>& report) {
+    return agent::encoded(report);
+}
+
+std::vector<api::Explained> migration_decisions(const MigrationFiles& files) {
+    std::vector<api::Explained> decisions;
+    const auto state = files.read_state().value_or(std::nullopt);
+    if (!state) return decisions;
+    for (const MigrationRun& run : state->runs)
+        for (const MigrationEntry& entry : run.entries) {
+            api::Explained one;
+            one.at = entry.at;
+            one.is_main = true;
+            const std::string seen = seen_by_migration(entry);
+            one.observation = "migration from " + state->source.place + ": " +
+                              (!seen.empty()               ? seen
+                               : &entry == &run.entries[0] ? "a run begins"
+                                                           : "the last step is done");
+            for (const RuleId rule : entry.record.rules) {
+                one.rules.push_back(rule_name(rule));
+                one.reason.append(one.reason.empty() ? "" : "; ").append(because_of(rule));
+            }
+            // One line stands for all passes that follow each other.
+            if (decisions.empty() || decisions.back().rules != one.rules || !seen.empty())
+                decisions.push_back(std::move(one));
+        }
+    return decisions;
+}
+
+Exit replay_migration(const MigrationFiles& files, bool quiet) {
+    const auto state = files.read_state();
+    if (!state) return fail(Exit::journal, state.error());
+    if (!*state) return fail(Exit::usage, files.folder().string() + ": no migration found");
+    std::string text;
+    bool replays = true;
+    for (const MigrationRun& run : (*state)->runs) {
+        text += (run.aborts ? "abort, from phase " : "apply, from phase ") +
+                agent::word_for(run.began_in) + ":\n";
+        std::vector<MigrationRecord> records;
+        for (const MigrationEntry& entry : run.entries) {
+            const std::string at = "  " + utc_stamp_ms(entry.at) + "  ";
+            if (const std::string seen = seen_by_migration(entry); !seen.empty())
+                text += at + seen + "\n";
+            for (const RuleId rule : entry.record.rules)
+                text.append(at).append(because_of(rule)).append(" (" + rule_name(rule) + ")\n");
+            records.push_back(entry.record);
+        }
+        replays &= migration_replays(run.began_in, run.aborts, records);
+    }
+    if (!quiet) std::cout << text << std::flush;
+    if (!replays)
+        return fail(Exit::journal,
+                    "this release makes different decisions from those in the journal");
+    std::cout << "migration: every decision was repeated, and matches" << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace quorate::cli

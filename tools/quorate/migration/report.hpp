@@ -1,0 +1,37 @@
+// A migration as people see it: in `status`, `explain` and `replay`.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/api/explained.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/migration/state.hpp"
+
+namespace quorate::cli {
+
+struct MigrationReport {
+    std::string source;
+    MigrationPhase phase = MigrationPhase::planned;
+    Revision revision;
+    bool runs = false;    // false: it waits for a person
+    std::string step;     // what it does, or why it waits
+    std::string go_on;    // commands as they must be typed; empty: none is needed
+    std::string go_back;  // cancels it
+};
+
+// Of the migration into this directory. nullopt: none runs or waits for a person.
+std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout);
+std::string next_steps(const MigrationReport& report);  // a line for each of its commands
+std::string render(const std::optional<MigrationReport>& report);
+nlohmann::json json_of(const std::optional<MigrationReport>& report);
+
+// Its journal, in the form of an agent's. The events have no numbers.
+std::vector<api::Explained> migration_decisions(const MigrationFiles& files);
+
+// Prints its journal unless `quiet`. Exit::journal: the rules now decide otherwise.
+Exit replay_migration(const MigrationFiles& files, bool quiet);
+
+}  // namespace quorate::cli

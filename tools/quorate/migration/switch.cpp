@@ -1,0 +1,110 @@
+#include "tools/quorate/migration/switch.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/inotify.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <sstream>
+#include <vector>
+
+#include "adapters/clock/clock.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/umask.hpp"
+
+namespace quorate::cli {
+
+// Without inotify, await() only takes longer.
+FolderChanges::FolderChanges(const std::filesystem::path& folder)
+    : events_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
+    ::inotify_add_watch(events_.get(), folder.c_str(), IN_CREATE | IN_MOVED_TO | IN_DELETE);
+}
+
+void FolderChanges::await(Span patience) const {
+    pollfd waiting{events_.get(), POLLIN, 0};
+    ::poll(&waiting, 1, static_cast<int>(patience.us / 1000));
+    std::array<char, 4096> events;
+    while (::read(events_.get(), events.data(), events.size()) > 0)
+        continue;
+}
+
+bool ClientSwitch::is_attended() const { return is_held(file("lock")); }
+
+Result<void> ClientSwitch::forget() const {
+    for (const char* suffix : {"offered", "begun", "finished"})
+        QUORATE_TRY(remove_tree(file(suffix)));
+    return {};
+}
+
+Result<void> ClientSwitch::offer() const {
+    const FileDescriptor made(::open(file("offered").c_str(), O_CREAT | O_CLOEXEC, 0600));
+    if (made.get() < 0) return failed("write", errno, file("offered"));
+    return {};
+}
+
+// A command that is suspended holds its lock, and no client can write meanwhile.
+void ClientSwitch::await_taker() const {
+    const Instant deadline = clock::since_boot() + seconds(10);
+    const FolderChanges changes(folder_);
+    while (is_offered() && is_attended() && clock::since_boot() < deadline)
+        changes.await(milliseconds(100));
+}
+
+// The files are looked at in the order in which they are renamed.
+bool ClientSwitch::withdraw_offer() const {
+    ::unlink(file("offered").c_str());
+    return is_offered() || is_unfinished() || present(file("finished"));
+}
+
+Result<void> ClientSwitch::finish_by_hand() const {
+    QUORATE_TRY(offer());
+    QUORATE_TRY(move_durably(file("offered"), file("finished")));
+    return remove_tree(file("begun"));
+}
+
+Result<machine::FileLock> ClientSwitch::attend() const {
+    // is_attended() takes the lock for a moment.
+    const FolderChanges changes(folder_);
+    for (int attempt = 0; attempt < 3; ++attempt, changes.await(milliseconds(50)))
+        if (auto lock = machine::FileLock::attempt(file("lock"))) return lock;
+    return refused("another `migrate apply` is waiting to run its --then, or is running it", "");
+}
+
+Result<bool> ClientSwitch::take_offer(const std::string& command,
+                                      const machine::FileLock& attendance) const {
+    constexpr int not_taken = 2;
+    // A terminal that is closed must not end it halfway. What the command starts must not inherit
+    // the lock, and may write files that a service reads as another user.
+    std::ostringstream script;
+    script << "trap '' HUP INT; mv \"$1\" \"$2\" 2>/dev/null || exit " << not_taken
+           << "; sync \"${2%/*}\"; umask " << std::oct << use_private_umask()
+           << "; /bin/sh -c \"$4\" 9<&- || exit 1; mv \"$2\" \"$3\"; exit 0";
+    std::vector<std::string> words{
+        "sh", "-c", script.str(), "sh", file("offered"), file("begun"), file("finished"), command};
+    std::vector<char*> pointers;
+    for (std::string& word : words)
+        pointers.push_back(word.data());
+    pointers.push_back(nullptr);
+    posix_spawn_file_actions_t actions;
+    ::posix_spawn_file_actions_init(&actions);
+    ::posix_spawn_file_actions_adddup2(&actions, attendance.descriptor(), 9);
+    pid_t shell = 0;
+    const int error = ::posix_spawn(&shell, "/bin/sh", &actions, nullptr, pointers.data(), environ);
+    ::posix_spawn_file_actions_destroy(&actions);
+    if (error != 0) return failed("start", error, "/bin/sh");
+    int status = 0;
+    while (::waitpid(shell, &status, 0) < 0 && errno == EINTR)
+        continue;
+    if (status == 0) return true;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == not_taken) return false;
+    return refused("the migration is done, but this command failed: " + command +
+                       "; start the control plane with its new store now, or retry with a "
+                       "different --then",
+                   "");
+}
+
+}  // namespace quorate::cli

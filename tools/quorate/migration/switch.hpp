@@ -1,0 +1,65 @@
+// The switch of the clients on a machine. It needs the rights of a person, so the command runs it
+// (--then), and not the cluster's process that has closed the old store. Either of the two may be
+// killed, so one rename decides whether the switch begins:
+//
+//     migration-switch.offered   made by the process; deleted by it if no command takes it in time
+//     migration-switch.begun     renamed to this by the shell that then runs --then
+//     migration-switch.finished  renamed to this by that shell when --then has succeeded
+//     migration-switch.lock      held by the command while it waits, and by that shell
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/result.hpp"
+#include "adapters/places/machine/file_lock.hpp"
+#include "core/base/instant.hpp"
+
+namespace quorate::cli {
+
+// Waits until a file of a folder is created, renamed or deleted.
+class FolderChanges {
+  public:
+    explicit FolderChanges(const std::filesystem::path& folder);
+    // Also returns for a change since the last call, and after `patience` without one.
+    void await(Span patience) const;
+
+  private:
+    FileDescriptor events_;
+};
+
+class ClientSwitch {
+  public:
+    explicit ClientSwitch(std::filesystem::path folder) : folder_(std::move(folder)) {}
+
+    bool is_attended() const;
+    bool is_offered() const { return present(file("offered")); }
+    // --then still runs, has failed, or was killed.
+    bool is_unfinished() const { return present(file("begun")); }
+
+    // For the cluster's process.
+    Result<void> forget() const;  // the switch of an earlier migration
+    Result<void> offer() const;
+    // Waits until the offer is taken, no command attends, or a few seconds have passed.
+    void await_taker() const;
+    // True: the switch has begun. False: it never will, without a new offer.
+    bool withdraw_offer() const;
+    // For a person who switches the clients without --then.
+    Result<void> finish_by_hand() const;
+
+    // For the command. Refused: another one attends.
+    Result<machine::FileLock> attend() const;
+    // Takes the offer and runs this shell command, which goes on if this process is killed. False:
+    // the offer was withdrawn first. Fails if the command does.
+    Result<bool> take_offer(const std::string& command, const machine::FileLock& attendance) const;
+
+  private:
+    std::filesystem::path file(const char* suffix) const {
+        return folder_ / (std::string("migration-switch.") + suffix);
+    }
+
+    std::filesystem::path folder_;
+};
+
+}  // namespace quorate::cli
