@@ -22,10 +22,10 @@
 #include "tools/cli/own_program.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_setup.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 namespace {

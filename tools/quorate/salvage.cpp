@@ -18,7 +18,6 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_setup.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/restore.hpp"
@@ -27,6 +26,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/apply.hpp"
+#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
 namespace quorate::cli {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "tools/quorate/remote/target.hpp"
-#include "tools/quorate/restored_volume.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 

@@ -8,16 +8,16 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/places/pod/store.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/await_backup.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/partial_restore.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
 #include "tools/quorate/restore/apply.hpp"
-#include "tools/quorate/restore_preview.hpp"
+#include "tools/quorate/restore/await_backup.hpp"
+#include "tools/quorate/restore/partial.hpp"
+#include "tools/quorate/restore/preview.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -5,7 +5,7 @@
 #include "adapters/base/result.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/remote/target.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
 

@@ -8,7 +8,7 @@
 
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/target.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
 

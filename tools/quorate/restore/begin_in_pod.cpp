@@ -8,12 +8,11 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
-#include "adapters/config/quota.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/cli/own_program.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -57,6 +56,18 @@ Result<Source> source_in_variables() {
     return source;
 }
 
+// Waits for the API server: without the record nothing can be decided.
+std::optional<ClusterRecord> await_record(RecordStore& store) {
+    for (std::string last_printed;;) {
+        auto record = store.record();
+        if (record) return *record;
+        const std::string line = text_of(record.error());
+        if (line != last_printed) warn(line + "; retrying");
+        last_printed = line;
+        std::this_thread::sleep_for(look_again);  // no event says that the API server is back
+    }
+}
+
 // A namespace that was deleted is installed again with the same values. A replica with data must
 // start without the API server and the store.
 Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store) {
@@ -72,33 +83,6 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
 }
 
 }  // namespace
-
-std::optional<ClusterRecord> await_record(RecordStore& store) {
-    for (std::string last_printed;;) {
-        auto record = store.record();
-        if (record) return *record;
-        const std::string line = text_of(record.error());
-        if (line != last_printed) warn(line + "; retrying");
-        last_printed = line;
-        std::this_thread::sleep_for(look_again);  // no event says that the API server is back
-    }
-}
-
-RestorePlace place_in_pod(const agent::AgentConfig& agent,
-                          const std::shared_ptr<RecordStore>& store) {
-    RestorePlace place;
-    place.store = store;
-    place.volume = {agent.paths.volume};
-    place.mark = agent.paths.volume / "restoring";
-    place.log = agent.paths.etcd_log.parent_path() / "restore.log";
-    place.etcd = agent.etcd;
-    place.etcd_version = agent.etcd_version;
-    place.pki = agent.paths.pki;
-    place.own = agent.network.members.front();
-    place.home = agent.home;
-    place.quota = agent::quota_in_force(agent.extra_arguments);
-    return place;
-}
 
 Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store) {
     agent.restore.program = own_program();

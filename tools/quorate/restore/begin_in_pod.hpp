@@ -8,14 +8,12 @@
 //                               backups, QUORATE_BACKUP_STORE, has the data of another one
 #pragma once
 
-#include <memory>
-#include <optional>
+#include <filesystem>
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/seed/restored_data.hpp"
-#include "tools/quorate/restored_volume.hpp"
 
 namespace quorate::cli {
 
@@ -29,12 +27,5 @@ Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store);
 Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
                                     const agent::Staging& staging,
                                     const agent::PreparationJob& job);
-
-// Waits for the API server: without the record nothing can be decided.
-std::optional<ClusterRecord> await_record(RecordStore& store);
-
-// Of this pod's replica.
-RestorePlace place_in_pod(const agent::AgentConfig& agent,
-                          const std::shared_ptr<RecordStore>& store);
 
 }  // namespace quorate::cli

@@ -8,7 +8,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/places/machine/layout.hpp"
-#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 

@@ -7,9 +7,9 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/backup_setup.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

@@ -21,7 +21,6 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/create_snapshot.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/json_text.hpp"
@@ -29,6 +28,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/prune.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/follow.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 

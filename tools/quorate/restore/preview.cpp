@@ -1,4 +1,4 @@
-#include "tools/quorate/restore_preview.hpp"
+#include "tools/quorate/restore/preview.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -8,10 +8,10 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/restored_data.hpp"
-#include "tools/quorate/from_snapshot.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/restore_changes.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/quorate/backup_file.hpp"
+#include "tools/quorate/restore/backup_file.hpp"
 
 #include <system_error>
 

@@ -10,7 +10,7 @@
 #include "adapters/revisions/content.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restored_volume.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 

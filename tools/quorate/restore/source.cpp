@@ -1,4 +1,4 @@
-#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -13,26 +13,20 @@
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/config/paths.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/disk/volume.hpp"
-#include "adapters/places/machine/store.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/import/deltas.hpp"
 #include "adapters/revisions/trailer.hpp"
-#include "core/base/limits.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_file.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/restore/backup_file.hpp"
 
 namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-fs::path mark(const machine::Layout& layout) { return layout.cluster() / "from-snapshot"; }
 
 // nullopt: the source is a store.
 std::optional<fs::path> file_of(const Source& source) {
@@ -457,24 +451,6 @@ Result<std::string> stage(const agent::Staging& staging, const disk::Volume& vol
                                                      fetched->losses));
     if (step == AuthStep::admit_agents) warn(agent::admission_in_words());
     return fetched->title;
-}
-
-Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup) {
-    auto etcd = find_etcd(etcd_of(setup, Ordinal{0}).string());
-    if (!etcd) return tl::unexpected(etcd.error());
-    const machine::Seal seal =
-        setup.tls ? machine::Seal(layout.pki(), [](const std::string&) {}) : machine::Seal();
-    RestorePlace place;
-    place.store = std::make_shared<machine::FileStore>(layout, Ordinal{0}, seal);
-    place.volume = {layout.replica(Ordinal{0})};
-    place.mark = mark(layout);
-    place.log = layout.log(Ordinal{0}) / "restore.log";
-    place.etcd = etcd->path;
-    place.etcd_version = etcd->version;
-    if (setup.tls) place.pki = layout.pki();
-    place.own = agent::members_on_one_machine(setup.port_base, setup.tls).front();
-    place.quota = agent::quota_in_force(agent::extra_arguments_of(setup.choices));
-    return place;
 }
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-#include "tools/quorate/await_backup.hpp"
+#include "tools/quorate/restore/await_backup.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "tools/quorate/partial_restore.hpp"
+#include "tools/quorate/restore/partial.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,12 +13,12 @@
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/await_backup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/restore_preview.hpp"
+#include "tools/quorate/restore/await_backup.hpp"
+#include "tools/quorate/restore/preview.hpp"
 
 namespace quorate::cli {
 namespace {

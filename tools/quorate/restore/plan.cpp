@@ -1,4 +1,4 @@
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/plan.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -9,7 +9,7 @@
 #include "adapters/places/machine/layout.hpp"
 #include "core/base/ids.hpp"
 #include "core/model/record.hpp"
-#include "tools/quorate/from_snapshot.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 

@@ -1,18 +1,59 @@
-// Clusters on one machine that begin, or go on, with a snapshot (restored_volume.hpp).
+// The source of a restore: a store with backups, or a file. How a person names it, and how it is
+// read into a plain snapshot.
 #pragma once
 
+#include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "adapters/backup/tail.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/places/machine/layout.hpp"
 #include "adapters/seed/staged_source.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/restored_volume.hpp"
 #include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
+
+struct Source {
+    std::string place;                 // a store, or the file of a plain snapshot of etcd
+    std::string name;                  // of a snapshot in the store; empty: the newest
+    std::string private_key = {};      // file, for one that is encrypted
+    revisions::Moment moment = {};     // of a continuous backup; none and no name: the newest
+    std::string sha256 = {};           // Fetched::sha256 of the plan; empty: any
+    BackupOwner asker = {};            // the cluster that is restored, if it still knows itself
+    std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
+    Consent give_up = {};              // the losses that a person has agreed to
+    std::string cluster = {};          // these two as in BackupRequest
+    std::string timeline = {};
+    std::vector<std::string> signers = {};  // public keys, or files that hold some
+    std::vector<Fork> ancestry = {};        // for a file that was fetched from a store
+    std::filesystem::path workplace = {};   // has room for the database; empty: $TMPDIR
+    // Of the cluster that gets the data; see source_for().
+    std::string etcd = {};  // the program that replays the log of a database; empty: from PATH
+    Bytes quota = {};
+    bool tls = true;
+};
+
+inline constexpr const char* identity_help =
+    "private key file (age or SSH), for an encrypted snapshot";
+
+struct Fetched {
+    std::string title;                // for people
+    std::string snapshot;             // its name in the store; empty: the source is a file
+    Revision revision;                // that was fetched, by the changes after the snapshot
+    std::string sha256 = {};          // of the content, in hex
+    Lineage cluster = {};             // that a snapshot in a store was taken from
+    Instant at = {};                  // when it was taken, or the last change written; 0: not known
+    std::vector<Loss> losses = {};    // what the source has, or had, and the fetched file lacks
+    std::vector<Fork> ancestry = {};  // of the timeline that begins with it
+};
+
+// Writes the plain snapshot of etcd to a file. `changes`: as in revisions::fetch_point.
+Result<Fetched> fetch(const Source& source, const std::filesystem::path& to,
+                      const std::filesystem::path& changes = {});
 
 // Options for a moment of a continuous backup.
 struct MomentArguments {
@@ -54,7 +95,5 @@ Result<Source> source_for(const machine::Layout& layout, Source source);
 // that clients may have seen. Returns its title.
 Result<std::string> stage(const agent::Staging& staging, const disk::Volume& volume,
                           const Source& source, Revision served);
-
-Result<RestorePlace> place_on_one_machine(const machine::Layout& layout, const Setup& setup);
 
 }  // namespace quorate::cli

@@ -11,7 +11,7 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restore_plan.hpp"
+#include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
 

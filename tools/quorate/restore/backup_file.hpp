@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "adapters/base/result.hpp"
-#include "tools/quorate/restored_volume.hpp"
+#include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 
