@@ -65,7 +65,9 @@ def problems_in(root, name, text, ids):
         elif (section or own_section) and (section or own_section) not in anchors(page.read_text()):
             yield f"{at(match)}: {cited or name} has no section #{section or own_section}"
     for match in FILE.finditer(text):
-        if not (root / match.group()).exists():
+        # Meson names files from its own folder.
+        beside = name.endswith("meson.build") and ((root / name).parent / match.group()).exists()
+        if not beside and not (root / match.group()).exists():
             yield f"{at(match)}: there is no {match.group()}"
     for match in NUMBERED.finditer(text):
         yield f"{at(match)}: say it in words, or cite a document that is here: {' '.join(match.group().split())}"

@@ -37,7 +37,7 @@ def problems(tables, sources):
 
 def main():
     unit = Path(sys.argv[2]) / "tests/unit"
-    sources = {path.name: path.read_text() for path in unit.glob("*.cpp")}
+    sources = {str(path): path.read_text() for path in (unit / "core").rglob("*.cpp")}
     found = list(problems(dump(sys.argv[1]), sources))
     print("\n".join(found) or "every rule is named by a unit test")
     return 1 if found else 0

@@ -8,7 +8,7 @@
 #include "core/rules/membership_plan.hpp"
 #include "core/step.hpp"
 #include "core/wire/digest.hpp"
-#include "tests/unit/core_world.hpp"
+#include "tests/unit/core/world.hpp"
 
 namespace quorate {
 namespace {

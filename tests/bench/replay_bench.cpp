@@ -19,7 +19,7 @@
 #include "replay/replay.hpp"
 #include "sim/run/run.hpp"
 #include "sim/world/onlooker.hpp"
-#include "tests/unit/core_world.hpp"
+#include "tests/unit/core/world.hpp"
 
 namespace quorate {
 namespace {

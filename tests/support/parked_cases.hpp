@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/parked.hpp"
-#include "tests/unit/core_world.hpp"
+#include "tests/unit/core/world.hpp"
 
 namespace quorate::test {
 

@@ -15,7 +15,7 @@
 #include "core/wire/event.hpp"
 #include "sim/ports/journal.hpp"
 #include "tests/support/temp_dir.hpp"
-#include "tests/unit/core_world.hpp"
+#include "tests/unit/core/world.hpp"
 
 namespace quorate {
 namespace {
