@@ -165,9 +165,12 @@ TEST(Restore, FailsWhenItsSeedStaysSilent) {
     silent(state, 1, minutes(2));
     EXPECT_EQ("W03 WriteRecord -> idle", moved(turn_restore(state)));
 }
-TEST(Restore, FailsWhenItsPreparationTakesAnHour) {
-    EXPECT_EQ("W04", answer(turn_restore(during(restore_to(1), 0, minutes(60)))));
-    EXPECT_EQ("W08", answer(turn_restore(preparing(minutes(60)))));
+TEST(Restore, FailsWhenItsPreparationTakesTooLong) {
+    for (auto [rule, state] :
+         {std::pair("W04", during(restore_to(1), 0, minutes(6))), {"W08", preparing(minutes(6))}}) {
+        state.facts.settings.policy.command_deadline = seconds(1);
+        EXPECT_EQ(rule, answer(turn_restore(state)));
+    }
 }
 TEST(Restore, ThatHasEndedOnlyDeletesItsFiles) {
     State state = preparing();
