@@ -36,6 +36,7 @@ tl::expected<pid_t, std::error_code> spawn(Spawning how) {
     if (how.input >= 0) ::posix_spawn_file_actions_adddup2(&actions, how.input, STDIN_FILENO);
     if (how.output >= 0) ::posix_spawn_file_actions_adddup2(&actions, how.output, STDOUT_FILENO);
     if (how.errors >= 0) ::posix_spawn_file_actions_adddup2(&actions, how.errors, STDERR_FILENO);
+    if (how.descriptor_9 >= 0) ::posix_spawn_file_actions_adddup2(&actions, how.descriptor_9, 9);
     pid_t pid = 0;
     const int error =
         ::posix_spawnp(&pid, how.command.front().c_str(), &actions, nullptr,

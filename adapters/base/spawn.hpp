@@ -19,6 +19,7 @@ struct Spawning {
     int input = -1;
     int output = -1;
     int errors = -1;
+    int descriptor_9 = -1;  // one more, such as a lock; 9 is the highest that a shell can name
     std::vector<std::string> variables = {};  // NAME=VALUE; they replace those of this process
     bool inherits_variables = true;
 };

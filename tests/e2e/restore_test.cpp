@@ -10,6 +10,7 @@
 
 #include "adapters/seed/private_etcd.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
+#include "tests/support/seed.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -198,7 +199,7 @@ class LongRestore : public Restore {
         const auto began = std::chrono::steady_clock::now();
         ASSERT_EQ(apply(plan()["token"]).status, 0);
         const std::chrono::duration<double> whole = std::chrono::steady_clock::now() - began;
-        std::mt19937 random{std::random_device{}()};
+        std::mt19937 random{test::seed()};
         for (int round = 0; round < 20 && !HasFailure(); ++round) {
             change_objects();
             const ClusterRecord before = cluster().record();

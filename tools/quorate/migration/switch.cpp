@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/inotify.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include <sstream>
 #include <vector>
 
+#include "adapters/base/spawn.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/umask.hpp"
@@ -83,21 +83,12 @@ Result<bool> ClientSwitch::take_offer(const std::string& command,
     script << "trap '' HUP INT; mv \"$1\" \"$2\" 2>/dev/null || exit " << not_taken
            << "; sync \"${2%/*}\"; umask " << std::oct << use_private_umask()
            << "; /bin/sh -c \"$4\" 9<&- || exit 1; mv \"$2\" \"$3\"; exit 0";
-    std::vector<std::string> words{
-        "sh", "-c", script.str(), "sh", file("offered"), file("begun"), file("finished"), command};
-    std::vector<char*> pointers;
-    for (std::string& word : words)
-        pointers.push_back(word.data());
-    pointers.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, attendance.descriptor(), 9);
-    pid_t shell = 0;
-    const int error = ::posix_spawn(&shell, "/bin/sh", &actions, nullptr, pointers.data(), environ);
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return failed("start", error, "/bin/sh");
+    const auto shell = spawn({.command = {"/bin/sh", "-c", script.str(), "sh", file("offered"),
+                                          file("begun"), file("finished"), command},
+                              .descriptor_9 = attendance.descriptor()});
+    if (!shell) return failed("start", shell.error().value(), "/bin/sh");
     int status = 0;
-    while (::waitpid(shell, &status, 0) < 0 && errno == EINTR)
+    while (::waitpid(*shell, &status, 0) < 0 && errno == EINTR)
         continue;
     if (status == 0) return true;
     if (WIFEXITED(status) && WEXITSTATUS(status) == not_taken) return false;
