@@ -14,7 +14,7 @@ endforeach
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
   include_directories: root, link_with: [quorate_cli, adapters_agent, adapters_places], dependencies: [json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
-  'stopped_etcd_test.cpp',
+  'stopped_etcd_test.cpp', 'restored_data_test.cpp',
   include_directories: root, override_options: together,
   link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads])
 foreach name, how : {'migrate_in_pod': ['-Long*', 'contract'], 'migrate_in_pod-long': ['Long*', ['contract', 'long']]}

@@ -102,6 +102,20 @@ TEST(Request, IsMadeByReplicaZeroInsteadOfFoundingAnEmptyCluster) {
     EXPECT_EQ("O03 WriteRecord -> idle", moved(turn_request(gathering_for_data())));
     EXPECT_NE("R04", answer(turn_replica(gathering_for_data())));
 }
+TEST(Request, IsMadeByReplicaZeroOnlyWhenNoReplicaClaimsData) {
+    State state = stopped();
+    state.replica.phase = ReplicaPhase::awaiting_admission;
+    state.facts.settings.begins_with = "restore";
+    state.facts.probes = {};
+    state.facts.disk = DiskReport{};
+    state.facts.disk->shape = DiskShape::empty;
+    entry_of(state, 1).claim = VolumeClaim::wants_admission;
+    EXPECT_EQ("none", answer(turn_request(state)));
+    entry_of(state, 2).claim = VolumeClaim::wants_admission;
+    EXPECT_EQ("O03 WriteRecord -> idle", moved(turn_request(state)));
+    state.facts.disk->shape = DiskShape::whole;
+    EXPECT_EQ("none", answer(turn_request(state)));
+}
 TEST(Cancellation, IsTakenUp) {
     State state = asked_to_cancel(rollout());
     state.request.phase = RequestPhase::idle;
