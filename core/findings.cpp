@@ -437,7 +437,9 @@ Diagnosis diagnose(const State& state) {
         if (why.by == ParkedBy::quorum && why.command() == Words{"quorate", "recover", "plan"})
             diagnosis.volumes = voter_volumes(state);
     }
-    if (facts.desired && facts.desired->replicas == 0) return diagnosis;
+    // Then every etcd is stopped on purpose.
+    if (restore_holds_etcd(facts) || (facts.desired && facts.desired->replicas == 0))
+        return diagnosis;
     if (!is_parked) add(of_own_replica(state));
     add(of_cluster(state));
     // Every agent sees the alarm, but only the one that makes room knows how far that is.

@@ -15,6 +15,7 @@ namespace quorate {
 // From symptoms to causes: the step of a later topic is the one to take first.
 enum class Topic : std::uint8_t {
     work,      // long work that goes as it should
+    backup,    // the backup fails or is behind
     member,    // a member does not serve, as other agents see it
     agent,     // an agent does not answer
     unusable,  // a volume is of no use until a quorum serves without it

@@ -19,6 +19,8 @@ namespace {
 
 // An agent that misses its own timer by more than this was not running.
 constexpr Span lateness_max = seconds(5);
+// An etcd that does not serve this long after a planned stop has a fault.
+constexpr Span planned_start_max = minutes(1);
 // Later instants are damage, and would overflow.
 constexpr Instant instant_max = Instant{} + hours(24 * 365 * 1000);
 
@@ -35,6 +37,7 @@ bool parks(const RuleHit& hit) {
 
 std::string phase_of(const State& state) {
     if (state.process.phase == ProcessPhase::draining) return "stopping";
+    if (restore_holds_etcd(state.facts)) return "restoring";
     if (state.replica.phase != ReplicaPhase::serving)
         return phase_name(Machine::replica, static_cast<std::uint8_t>(state.replica.phase));
     if (state.cluster.phase > ClusterPhase::steady)
@@ -64,6 +67,8 @@ std::string Account::read(const replay::Source& source) {
         resume(Machine::cluster, state_.cluster);
         resume(Machine::alarm, state_.alarm);
         resume(Machine::space, state_.space);
+        resume(Machine::restore, state_.restore);
+        resume(Machine::rollout, state_.rollout);
     }
     const auto take = [&](std::string_view bytes) {
         const auto viewed = wire::view_entry(bytes);
@@ -100,7 +105,10 @@ void Account::add(const Event& event, const Decision& decision, Instant at) {
         if (const Command* command = state_.in_flight.find(ended->id))
             entry.observed = explain(*command) + ": ";
     }
+    const auto operation_before =
+        state_.facts.record ? state_.facts.record->operation : std::nullopt;
     take_over(event, decision);
+    note_operation(operation_before, at);
 
     for (const RuleHit& hit : decision.hits) {
         if (hit.machine == Machine::look) continue;
@@ -164,6 +172,7 @@ void Account::take_over(const Event& event, const Decision& decision) {
     if (std::holds_alternative<AgentStarted>(event.observation)) {
         awaited_.clear();
         parked_.clear();
+        is_restarting_ = false;
         awake_since_ = {};
         state_.now = event.at;
     }
@@ -173,6 +182,8 @@ void Account::take_over(const Event& event, const Decision& decision) {
         if (hit.machine == Machine::replica) state_.replica.phase = ReplicaPhase{hit.to};
         if (hit.machine == Machine::cluster) state_.cluster.phase = ClusterPhase{hit.to};
         if (hit.machine == Machine::process) state_.process.phase = ProcessPhase{hit.to};
+        if (hit.machine == Machine::restart && RestartPhase{hit.to} == RestartPhase::ending)
+            is_restarting_ = true;
         if (parks(hit))
             parked_.emplace(hit.machine, reason_of(hit));
         else
@@ -189,10 +200,29 @@ void Account::take_over(const Event& event, const Decision& decision) {
     update_view();
 }
 
+// An operation that had ended before the journal saw it is no part of the incident.
+void Account::note_operation(const std::optional<Operation>& before, Instant at) {
+    const auto& record = state_.facts.record;
+    if (!record || !record->operation) return;
+    const Operation& operation = *record->operation;
+    if (operations_.empty() || operations_.back().value.id != operation.id) {
+        if (!has_ended(operation) || (before && before->id == operation.id && !has_ended(*before)))
+            operations_.push_back({at, at, operation});
+    } else if (!has_ended(operations_.back().value)) {
+        operations_.back().to = at;
+        operations_.back().value = operation;
+    }
+}
+
 void Account::update_view() {
     const Facts& facts = state_.facts;
+    if (restore_holds_etcd(facts) || is_restarting_)
+        planned_stop_until_ = state_.now + planned_start_max;
+    else if (state_.process.phase == ProcessPhase::serving && serves(facts, replica_))
+        planned_stop_until_ = {};
     view_.exited = state_.exiting;
-    view_.stopping = facts.stop_requested || (facts.desired && facts.desired->replicas == 0);
+    view_.stopping = facts.stop_requested || state_.now < planned_stop_until_ ||
+                     (facts.desired && facts.desired->replicas == 0);
     view_.phase = view_.exited ? "stopped" : parked_.empty() ? phase_of(state_) : "parked";
     view_.forming = facts.record && facts.record->epoch <= Epoch{1} &&
                     facts.record->stage != RecordStage::formed;

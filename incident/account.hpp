@@ -41,12 +41,14 @@ class Account {
     const Track<View>& views() const { return views_; }  // up to last()
     const View& view() const { return view_; }           // after the last event
     const std::vector<Entry>& entries() const { return entries_; }
+    const std::vector<Period<Operation>>& operations() const { return operations_; }
     std::string parked() const { return parked_.empty() ? "" : parked_.begin()->second; }
 
   private:
     void cover_until(const Event& event, Instant at);
     void note_outcome(const CommandEnded& ended, Instant at);
     void take_over(const Event& event, const Decision& decision);
+    void note_operation(const std::optional<Operation>& before, Instant at);
     void update_view();
 
     Ordinal replica_;
@@ -58,6 +60,9 @@ class Account {
     View view_;
     Track<View> views_;
     std::vector<Entry> entries_;
+    std::vector<Period<Operation>> operations_;
+    bool is_restarting_ = false;  // this life of the agent ends with a planned restart
+    Instant planned_stop_until_;  // until then, etcd does not serve because an operation wants that
     std::map<CommandId, std::pair<std::size_t, std::size_t>> awaited_;  // entry, command in it
     std::map<Machine, std::string> parked_;
 };

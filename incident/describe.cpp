@@ -119,6 +119,10 @@ std::string request_in(const State& before, const Event& event) {
         return named(facts.settings.self) + " was asked to stop";
     if (std::holds_alternative<RecoveryApproved>(event.observation))
         return "a rebuild was approved";
+    if (const auto* asked = std::get_if<OperationRequested>(&event.observation))
+        return "a person asked for: " + asked->operation.title;
+    if (std::holds_alternative<CancelRequested>(event.observation))
+        return "a person asked to cancel the operation";
     return {};
 }
 
@@ -134,6 +138,12 @@ Action action_of(const Facts& facts, const Command& command) {
         return act("set", "set", "the data of " + self + " aside");
     if (std::holds_alternative<RebuildEtcd>(body))
         return act("rebuild", "rebuilt", "the cluster from " + self);
+    if (std::holds_alternative<PrepareData>(body))
+        return act("prepare", "prepared", "the data of the restore on " + self);
+    if (std::holds_alternative<InstallData>(body))
+        return act("install", "installed", "the data of the restore on " + self);
+    if (std::holds_alternative<KeepGeneration>(body))
+        return act("keep", "kept", "the new configuration");
     if (const auto* add = std::get_if<AddLearner>(&body))
         return act("add", "added", named(add->ordinal) + " as a learner");
     if (const auto* promote = std::get_if<PromoteMember>(&body))

@@ -98,9 +98,9 @@ void add_dropouts(const Lane& lane, std::vector<Entry>& entries) {
     for (std::size_t i = 1; i < lane.health.size(); ++i) {
         const auto& [from, to, health] = lane.health[i];
         if (lane.health[i - 1].value != Health::serving) continue;
-        if (std::ranges::upper_bound(lane.phase, from, {}, &Period<std::string>::to)->value ==
-            "stopping")
-            continue;
+        const std::string& phase =
+            std::ranges::upper_bound(lane.phase, from, {}, &Period<std::string>::to)->value;
+        if (phase == "stopping" || phase == "restoring") continue;
         const bool lasts = to - from > hiccup_max || i + 1 == lane.health.size();
         const char* what = health == Health::unreachable            ? " became unreachable"
                            : health == Health::silent && lasts      ? " stopped answering"
@@ -116,6 +116,23 @@ void add_dropouts(const Lane& lane, std::vector<Entry>& entries) {
     }
 }
 
+// Each agent sees an operation begin and end a little earlier or later.
+void add_operations(const Account& account, std::vector<Period<Operation>>& all) {
+    for (const Period<Operation>& seen : account.operations()) {
+        const auto known = std::ranges::find(all, seen.value.id,
+                                             [](const auto& period) { return period.value.id; });
+        if (known == all.end()) {
+            all.push_back(seen);
+            continue;
+        }
+        const Instant from = std::min(known->from, seen.from);
+        if (std::pair(seen.value.stage, known->to) > std::pair(known->value.stage, seen.to))
+            *known = seen;
+        known->from = from;
+    }
+    std::ranges::sort(all, {}, &Period<Operation>::from);
+}
+
 }  // namespace
 
 Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> more) {
@@ -129,6 +146,7 @@ Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> mo
         incident.journals.push_back(account.replica());
         incident.entries.insert(incident.entries.end(), account.entries().begin(),
                                 account.entries().end());
+        add_operations(account, incident.operations);
         replicas.insert(account.replica());
         changes.insert(*account.last());
         for (const auto& [from, to, view] : account.views()) {

@@ -10,6 +10,7 @@
 
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/model/operation.hpp"
 
 namespace quorate::incident {
 
@@ -62,7 +63,7 @@ struct Leader {
 
 enum class Kind : std::uint8_t {
     routine,
-    request,  // from outside: scale, stop, approve
+    request,  // from outside: scale, stop, approve, an operation
     action,   // a decision that changes etcd, its membership or its data
     parked,
     fault,
@@ -107,6 +108,8 @@ struct Incident {
     std::vector<Lane> lanes;
     Track<Quorum> quorum;
     Track<Leader> leaders;
+    // By their beginning, each as it was last seen. `to` is its end, if it has ended.
+    std::vector<Period<Operation>> operations;
     std::vector<Entry> entries;      // in the order of time
     std::string parked;              // why an agent waits for a person at the end; empty: none does
     std::vector<std::string> notes;  // what is missing from the journals

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t faults_named_max = 4;
 constexpr std::size_t deeds_named_max = 6;
+constexpr std::size_t rollouts_named_max = 4;  // the last ones
 
 std::string day_of(Instant at) { return replay::utc(at).substr(0, 10); }
 
@@ -96,6 +97,29 @@ std::string quorum_sentence(const Incident& incident) {
     return text + ".";
 }
 
+std::string operation_sentence(const Incident& incident, const Period<Operation>& period) {
+    const Operation& operation = period.value;
+    const std::string at = " at " + time_of(incident, period.to);
+    const std::string end = operation.stage == OperationStage::done        ? "was done" + at
+                            : operation.stage == OperationStage::cancelled ? "was cancelled" + at
+                            : operation.stage == OperationStage::failed
+                                ? "failed" + at + " (" + operation.failure + ")"
+                                : "had not ended at the last event";
+    return (std::holds_alternative<Restore>(operation.what) ? "A restore ("
+                                                            : "A rolling restart (") +
+           operation.title + ") ran from " + time_of(incident, period.from) + " and " + end + ". ";
+}
+
+// A restore takes writes back, so none is left out.
+std::string operation_sentences(const Incident& incident) {
+    std::string text;
+    std::size_t left = incident.operations.size();
+    for (const Period<Operation>& period : incident.operations)
+        if (left-- <= rollouts_named_max || std::holds_alternative<Restore>(period.value.what))
+            text += operation_sentence(incident, period);
+    return text;
+}
+
 std::string deeds_sentence(const Incident& incident) {
     const auto& entries = incident.entries;
     const auto fault = std::ranges::find(entries, Kind::fault, &Entry::kind);
@@ -169,7 +193,7 @@ std::array<std::string, 5> summary_of(const Incident& incident) {
                 "The state of the quorum is unknown.", "Quorate's actions are unknown.",
                 "The state of the replicas is unknown."};
     return {scope_sentence(incident), faults_sentence(incident), quorum_sentence(incident),
-            deeds_sentence(incident), end_sentence(incident)};
+            operation_sentences(incident) + deeds_sentence(incident), end_sentence(incident)};
 }
 
 }  // namespace quorate::incident

@@ -6,6 +6,7 @@
 #include "adapters/agent/backup.hpp"
 #include "adapters/status/conditions_of.hpp"
 #include "adapters/status/pages.hpp"
+#include "adapters/status/status_json.hpp"
 #include "core/explain.hpp"
 #include "core/rules/readiness.hpp"
 
@@ -110,7 +111,7 @@ void Reporter::tick(Instant now) {
 http::Page Reporter::page(std::string_view path) {
     const State& state = hooks_.state();
     const StatusExtras now = extras();
-    if (path == "/status") return {200, status_json(state, now), "application/json"};
+    if (path == "/status") return {200, status_text(status_of(state, now)), "application/json"};
     const auto answer = now.latest.find(config_.self.value);
     MemberStatus own = answer == now.latest.end() ? MemberStatus{} : answer->second;
     if (first_unready(now.problems) != nullptr) own.serves = false;

@@ -17,8 +17,8 @@
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/explained_of.hpp"
-#include "adapters/status/operation_json.hpp"
 #include "adapters/status/status.hpp"
+#include "adapters/status/status_json.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
@@ -77,7 +77,7 @@ struct Service::Shared {
             for (auto& [ordinal, answer] : now.latest)
                 answer = {};
         }
-        return status_json(state, now);
+        return status_text(status_of(state, now));
     }
 
     Result<std::vector<api::Explained>> recently(std::uint32_t last,

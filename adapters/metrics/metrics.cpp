@@ -7,6 +7,7 @@
 
 #include "core/explain.hpp"
 #include "core/parked.hpp"
+#include "core/rules/operations.hpp"
 
 namespace quorate::metrics {
 
@@ -35,6 +36,13 @@ struct Metrics::Families {
         gauge("quorate_authority", "1 while this agent may change membership");
     prometheus::Gauge& parked =
         gauge("quorate_parked", "1 while the agent waits for manual intervention");
+    prometheus::Gauge& restoring = gauge("quorate_restore_running", "1 while a restore runs");
+    prometheus::Gauge& restarting =
+        gauge("quorate_rollout_running", "1 while a rolling restart runs");
+    prometheus::Gauge& operation_failed =
+        gauge("quorate_operation_failed", "1 if the last restore or rolling restart has failed");
+    prometheus::Gauge& stop_deferred = gauge(
+        "quorate_stop_deferred", "1 while the agent was asked to stop and keeps etcd serving");
     prometheus::Gauge& desired = gauge("quorate_desired_replicas", "desired number of replicas");
     prometheus::Gauge& peers_silent = gauge(
         "quorate_peers_silent_seconds",
@@ -122,6 +130,10 @@ void Metrics::state_is(const State& state) {
     families_->etcd_exits.Set(facts.exits);
     families_->authority.Set(state.lease.phase == LeasePhase::holding ? 1 : 0);
     families_->parked.Set(parked(state) ? 1 : 0);
+    families_->restoring.Set(running_restore(facts) != nullptr ? 1 : 0);
+    families_->restarting.Set(running_rollout(facts) != nullptr ? 1 : 0);
+    families_->operation_failed.Set(stage_is(facts, OperationStage::failed) ? 1 : 0);
+    families_->stop_deferred.Set(facts.stop_is_deferred ? 1 : 0);
     families_->desired.Set(facts.desired ? facts.desired->replicas : 0);
     families_->event.Set(static_cast<double>(state.seq.value));
 }

@@ -4,7 +4,7 @@
 #include "adapters/base/json_field.hpp"
 #include "adapters/base/json_reader.hpp"
 #include "adapters/metrics/backup.hpp"
-#include "adapters/status/findings.hpp"
+#include "adapters/status/json_codec.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -12,22 +12,6 @@ namespace {
 nlohmann::json object_in_report(const std::string& text) {
     nlohmann::json json = parse_json(text, small_file_max);
     return json.is_object() ? json : nlohmann::json::object();
-}
-
-const char* backup_state_word(BackupHealth health) {
-    switch (health) {
-        case BackupHealth::starting:
-            return "starting";
-        case BackupHealth::current:
-            return "current";
-        case BackupHealth::failing:
-            return "failing";
-        case BackupHealth::behind:
-            return "behind";
-        case BackupHealth::drill_failed:
-            return "drill-failed";
-    }
-    return "unknown";
 }
 
 }  // namespace
@@ -45,7 +29,10 @@ BackupProgress parse_backup_progress(const std::string& text) {
             // Without a failure, a trouble only says what the program is catching up with.
             .trouble = field(json, "/failures") == 0 ? "" : text_field(json, "/trouble"),
             .next_step = text_field(json, "/next_step"),
-            .drill_trouble = text_field(json, "/drill_trouble")};
+            .drill_trouble = text_field(json, "/drill_trouble"),
+            .catches_up_with = field(json, "/failures") == 0 ? text_field(json, "/trouble") : "",
+            .warning = text_field(json, "/warning"),
+            .waiting = {static_cast<std::uint64_t>(number_field(json, "/waiting_bytes"))}};
 }
 
 BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,
@@ -63,21 +50,31 @@ nlohmann::json backup_json(const BackupReport& report) {
     json all = object_in_report(report.progress.json);
     all["running"] = report.running;
     all.erase("problem");  // the report may come from another pod, and only the agent judges it
-    if (report.problem) {
-        all["problem"] = finding_json(*report.problem);
-        all["problem"]["topic"] = "backup";
-    }
     if (report.store.empty()) {
         all["state"] = report.known ? "none" : "unknown";
         return all;
     }
-    all["state"] = report.running ? backup_state_word(report.health) : "not-running";
+    all["state"] = report.running ? word_for(report.health) : "not-running";
     all["store"] = report.store;
     all["continuous"] = report.continuous;
     all["encrypted"] = report.encrypted;
     all["signing_key"] = report.signing_key.empty() ? json() : json(report.signing_key);
     all["age_us"] = report.age ? json(report.age->us) : json();
     return all;
+}
+
+BackupReport backup_in(const nlohmann::json& json) {
+    BackupReport report{.known = text_field(json, "/state", "unknown") != "unknown",
+                        .store = text_field(json, "/store"),
+                        .continuous = field(json, "/continuous") != false,
+                        .encrypted = field(json, "/encrypted") == true,
+                        .signing_key = text_field(json, "/signing_key"),
+                        .running = field(json, "/running") == true,
+                        .progress = parse_backup_progress(
+                            json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)),
+                        .health = decoded<BackupHealth>(field(json, "/state"))};
+    if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
+    return report;
 }
 
 std::string backup_metrics(const BackupReport& report) {

@@ -24,6 +24,9 @@ struct BackupProgress {
     std::string trouble = {};  // why the last attempt failed; empty: it did not
     std::string next_step = {};
     std::string drill_trouble = {};
+    std::string catches_up_with = {};  // what delays it, while no attempt has failed
+    std::string warning = {};
+    Bytes waiting = {};  // changes that are not in the store yet
 };
 
 // Text that is not a report gives one without progress.
@@ -45,8 +48,11 @@ struct BackupReport {
     std::optional<Finding> problem = {};
 };
 
-// docs/reference/status.md lists the fields.
+inline bool is_off(const BackupReport& report) { return report.known && report.store.empty(); }
+
+// Without its `problem`, and back. docs/reference/status.md lists the fields.
 nlohmann::json backup_json(const BackupReport& report);
+BackupReport backup_in(const nlohmann::json& json);
 
 // The metrics of a backup that this agent runs, in Prometheus' format; otherwise empty.
 std::string backup_metrics(const BackupReport& report);

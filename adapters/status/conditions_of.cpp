@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/status/findings.hpp"
+#include "adapters/status/operation_report.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/parked.hpp"
@@ -13,6 +14,8 @@ namespace {
 
 using Status = Condition::Status;
 using Latest = std::map<std::uint32_t, MemberStatus>;
+
+constexpr const char* stopped_for_restore = "etcd is stopped for a restore";
 
 MemberStatus answer_of(const Latest& latest, Ordinal ordinal) {
     const auto found = latest.find(ordinal.value);
@@ -66,7 +69,12 @@ Condition member(const State& state, const ConditionExtras& extras) {
     if (const Problem* problem = first_unready(extras.problems))
         return no_member(problem->unready,
                          one_line_of(finding_of(*problem, settings.self), prompt_of(settings)));
-    if (is_ready(state, own)) return {"Member", Status::yes, "Voter", "serves as a voter"};
+    if (is_ready(state, own)) {
+        const std::string awaited = deferred_stop_waits_for(state.facts);
+        return {"Member", Status::yes, "Voter",
+                "serves as a voter" + (awaited.empty() ? "" : "; its stop waits for " + awaited)};
+    }
+    if (restore_holds_etcd(state.facts)) return no_member("Restoring", stopped_for_restore);
     for (const Parked& why : parked_causes(state))
         if (why.replica)
             return no_member(why.by == ParkedBy::volume ? "VolumeUnreadable" : "Parked",
@@ -113,6 +121,7 @@ Condition quorum(const State& state, const Latest& latest) {
                                     [](const auto& one) { return one.second.serves; });
     if (serves)
         return {"Quorum", Status::yes, "VotersServe", list == nullptr ? "a voter serves" : voters};
+    if (restore_holds_etcd(facts)) return {"Quorum", Status::no, "Restoring", stopped_for_restore};
     if (!facts.record || facts.record->stage != RecordStage::formed)
         return {"Quorum", Status::unknown, "NotFormed", "there is no cluster yet"};
     const std::string detail = list == nullptr ? "" : " (" + voters + ")";
@@ -132,11 +141,25 @@ Condition control_plane_condition(const ControlPlaneReport& report) {
     return {"ControlPlane", Status::no, "AwaitsEtcd", "starts when etcd serves"};
 }
 
+Condition operation_condition(const OperationReport& report) {
+    const Operation& operation = report.operation;
+    const char* reason = operation.stage == OperationStage::done        ? "Done"
+                         : operation.stage == OperationStage::cancelled ? "Cancelled"
+                         : operation.stage == OperationStage::failed    ? "Failed"
+                         : operation.stage == OperationStage::reverting ? "Reverting"
+                         : is_restore(operation)                        ? "Restoring"
+                                                                        : "Restarting";
+    return {"Operation", has_ended(operation) ? Status::no : Status::yes, reason,
+            operation.title + ": " + progress_text(report)};
+}
+
 }  // namespace
 
 std::vector<Condition> conditions_of(const State& state, const ConditionExtras& extras) {
     std::vector<Condition> conditions{member(state, extras), quorum(state, extras.latest)};
     if (extras.control_plane) conditions.push_back(control_plane_condition(*extras.control_plane));
+    if (const auto report = operation_report(state.facts))
+        conditions.push_back(operation_condition(*report));
     return conditions;
 }
 

@@ -3,6 +3,7 @@
 //     Member        this replica serves as a voter of its cluster
 //     Quorum        some voter serves linearizable reads, as this agent sees it
 //     ControlPlane  it runs; only where one is configured
+//     Operation     a restore or a rolling restart runs; only once there has been one
 #pragma once
 
 #include <map>

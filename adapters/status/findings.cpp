@@ -2,40 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
-#include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/unresolved.hpp"
-#include "core/base/names.hpp"
 
 namespace quorate::agent {
-namespace {
-
-using Json = nlohmann::json;
-
-Json replicas_json(const std::vector<Ordinal>& replicas) {
-    Json json = Json::array();
-    for (const Ordinal replica : replicas)
-        json.push_back(replica.value);
-    return json;
-}
-
-std::vector<Ordinal> replicas_in(const Json& json) {
-    std::vector<Ordinal> replicas;
-    for (const Json& replica : json)
-        replicas.push_back({replica.get<std::uint32_t>()});
-    return replicas;
-}
-
-Topic topic_named(const std::string& name) {
-    for (int i = 0; i <= static_cast<int>(Topic::parked); ++i)
-        if (name_of_enumerator(static_cast<Topic>(i)) == name) return static_cast<Topic>(i);
-    return Topic::replica;
-}
-
-}  // namespace
 
 Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberStatus>& latest) {
     Diagnosis diagnosis = diagnose(state);
@@ -55,53 +28,6 @@ Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberS
 Finding finding_of(const Problem& problem, Ordinal self) {
     return {Topic::replica, self,         problem.since,  problem.what,
             problem.doing,  problem.step, problem.command};
-}
-
-Json finding_json(const Finding& finding) {
-    return {{"topic", std::string(name_of_enumerator(finding.topic))},
-            {"replica", finding.replica ? Json(finding.replica->value) : Json()},
-            {"since_us", finding.since.us},
-            {"what", finding.what},
-            {"doing", finding.doing},
-            {"step", finding.step},
-            {"command", finding.command}};
-}
-
-Finding finding_in(const Json& json) {
-    const Json replica = json.value("replica", Json());
-    return {
-        topic_named(json.value("topic", "")),
-        replica.is_number() ? std::optional(Ordinal{replica.get<std::uint32_t>()}) : std::nullopt,
-        Instant{json.value("since_us", std::int64_t{0})},
-        json.value("what", ""),
-        json.value("doing", ""),
-        json.value("step", ""),
-        json.value("command", std::vector<std::string>())};
-}
-
-Json diagnosis_json(const Diagnosis& diagnosis) {
-    Json json = {{"findings", Json::array()}, {"volumes", nullptr}};
-    for (const Finding& one : diagnosis.findings)
-        json["findings"].push_back(finding_json(one));
-    if (const auto& volumes = diagnosis.volumes)
-        json["volumes"] = {{"intact", replicas_json(volumes->intact)},
-                           {"silent", replicas_json(volumes->silent)},
-                           {"lost", replicas_json(volumes->lost)},
-                           {"needed", volumes->needed},
-                           {"desired", volumes->desired}};
-    return json;
-}
-
-Diagnosis diagnosis_in(const Json& json, Ordinal self) {
-    Diagnosis diagnosis{self};
-    for (const Json& one : json["findings"])
-        diagnosis.findings.push_back(finding_in(one));
-    if (const Json& volumes = json["volumes"]; volumes.is_object())
-        diagnosis.volumes =
-            VoterVolumes{replicas_in(volumes["intact"]), replicas_in(volumes["silent"]),
-                         replicas_in(volumes["lost"]), volumes["needed"].get<std::uint32_t>(),
-                         volumes["desired"].get<std::uint32_t>()};
-    return diagnosis;
 }
 
 Prompt prompt_of(const Settings& settings, const std::string& dir) {

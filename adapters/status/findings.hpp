@@ -1,9 +1,8 @@
-// Findings (core/findings.hpp) on their way to people: as JSON in an agent's status, and as one
-// line in its log, in Events and in conditions.
+// Findings (core/findings.hpp) on their way to people: with their commands spelled for the reader,
+// and as one line in an agent's log, in Events and in conditions.
 #pragma once
 
 #include <map>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -17,11 +16,6 @@ namespace quorate::agent {
 Diagnosis diagnosis_of(const State& state, const std::map<std::uint32_t, MemberStatus>& latest);
 
 Finding finding_of(const Problem& problem, Ordinal self);
-
-nlohmann::json finding_json(const Finding& finding);
-Finding finding_in(const nlohmann::json& json);  // any field may be missing
-nlohmann::json diagnosis_json(const Diagnosis& diagnosis);
-Diagnosis diagnosis_in(const nlohmann::json& json, Ordinal self);
 
 // Where a person types commands.
 struct Prompt {

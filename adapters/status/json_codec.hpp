@@ -9,7 +9,6 @@
 // of another release can be read, and a hostile one cannot throw.
 #pragma once
 
-#include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -18,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/status/word_for.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/base/names.hpp"
@@ -27,25 +27,31 @@ namespace quorate::agent {
 template <class T>
 struct JsonFields;
 
-// Specialized for the types that are not written as objects.
 template <class T>
-struct JsonCodec {
+struct JsonCodec;
+
+template <class T>
+struct ObjectCodec {
     static nlohmann::json write(const T& value) {
         nlohmann::json json = nlohmann::json::object();
-        const auto field = [&]<class Field>(const char* key, const Field& one) {
+        const auto visit = [&]<class Field>(const char* key, const Field& one) {
             json[key] = JsonCodec<Field>::write(one);
         };
-        JsonFields<T>::of(field, value);
+        JsonFields<T>::of(visit, value);
         return json;
     }
     static void read(const nlohmann::json& json, T& value) {
-        const auto field = [&]<class Field>(const char* key, Field& one) {
+        const auto visit = [&]<class Field>(const char* key, Field& one) {
             if (const auto found = json.find(key); found != json.end())
                 JsonCodec<Field>::read(*found, one);
         };
-        JsonFields<T>::of(field, value);
+        JsonFields<T>::of(visit, value);
     }
 };
+
+// Specialized for the types that are not written as plain objects.
+template <class T>
+struct JsonCodec : ObjectCodec<T> {};
 
 template <class T>
 nlohmann::json encoded(const T& value) {
@@ -85,14 +91,6 @@ struct JsonCodec<std::string> {
         if (json.is_string()) value = json.get<std::string>();
     }
 };
-
-// "quorum-lost" for `quorum_lost`.
-template <class Enum>
-std::string word_for(Enum value) {
-    std::string word(name_of_enumerator(value));
-    std::ranges::replace(word, '_', '-');
-    return word;
-}
 
 template <class Enum>
 requires std::is_enum_v<Enum>

@@ -1,6 +1,8 @@
 #include "adapters/status/notices_of.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 #include <variant>
 
 #include "core/explain.hpp"
@@ -36,6 +38,21 @@ template <> constexpr std::optional<Step> step_for<DisarmCorrupt> {{"DisarmingCo
 template <> constexpr std::optional<Step> step_for<DisarmNospace> {{"DisarmingNospace",  normal,  About::cluster}};
 template <> constexpr std::optional<Step> step_for<Compact>       {{"Compacting",        normal,  About::cluster}};
 template <> constexpr std::optional<Step> step_for<Defragment>    {{"Defragmenting",     normal,  About::cluster}};
+template <> constexpr std::optional<Step> step_for<PrepareData>   {{"PreparingRestore",  normal,  About::cluster}};
+template <> constexpr std::optional<Step> step_for<InstallData>   {{"InstallingRestore", normal,  About::cluster}};
+
+// The steps of operations that no command shows, because they only change the record.
+constexpr std::pair<RuleId, Step> operation_steps[] = {
+    {RuleId::O01, {"OperationRequested", normal,  About::cluster}},
+    {RuleId::O02, {"CancelRequested",    normal,  About::cluster}},
+    {RuleId::O03, {"OperationRequested", normal,  About::cluster}},
+    {RuleId::O06, {"OperationRefused",   warning, About::cluster}},
+    {RuleId::W09, {"StoppingForRestore", normal,  About::cluster}},
+    {RuleId::T04, {"RevertingRollout",   warning, About::cluster}},
+    {RuleId::T05, {"RevertingRollout",   warning, About::cluster}},
+    {RuleId::Y01, {"StopDeferred",       normal,  About::replica}},
+    {RuleId::Y17, {"Restarting",         normal,  About::replica}},
+};
 // clang-format on
 
 struct StepOf {
@@ -55,6 +72,8 @@ bool lacks_quorum(const RuleHit& hit, std::uint8_t phase) {
 
 std::optional<Step> step_of(const RuleHit& hit) {
     if (hit.verdict != Verdict::taken) return std::nullopt;
+    for (const auto& [rule, step] : operation_steps)
+        if (rule == hit.rule) return step;
     const About about = hit.machine == Machine::replica ? About::replica : About::cluster;
     if (hit.rule == RuleId::X03 && !hit.detail.empty())
         return Step{"VolumeUnreadable", Kind::warning, about};
@@ -72,6 +91,29 @@ std::string line_of(const RuleHit& hit) {
     return line;
 }
 
+// Other rows write a record whose operation has ended long ago.
+bool ends_operation(const RuleHit& hit) {
+    using enum RuleId;
+    constexpr RuleId endings[] = {O11, W03, W04, W07, W08, W12, W16, W20, W21, T08, T11};
+    return std::ranges::count(endings, hit.rule) > 0;
+}
+
+const Operation* operation_ended_by(const Command& command, const Decision& decision) {
+    const auto* write = std::get_if<WriteRecord>(&command.body);
+    if (write == nullptr || !write->record.operation || !has_ended(*write->record.operation))
+        return nullptr;
+    return std::ranges::any_of(decision.hits, ends_operation) ? &*write->record.operation : nullptr;
+}
+
+Notice notice_of_end(const Operation& operation) {
+    if (operation.stage == OperationStage::failed)
+        return {warning, About::cluster, "OperationFailed",
+                operation.title + ": failed: " + operation.failure};
+    if (operation.stage == OperationStage::cancelled)
+        return {normal, About::cluster, "OperationCancelled", operation.title + ": cancelled"};
+    return {normal, About::cluster, "OperationDone", operation.title + ": done"};
+}
+
 }  // namespace
 
 std::vector<Notice> notices_of(const Decision& decision, Ordinal self) {
@@ -83,6 +125,8 @@ std::vector<Notice> notices_of(const Decision& decision, Ordinal self) {
     for (const Command& command : decision.commands)
         if (const auto step = std::visit(StepOf{}, command.body))
             notices.push_back({step->kind, step->about, step->reason, subject + explain(command)});
+        else if (const Operation* ended = operation_ended_by(command, decision))
+            notices.push_back(notice_of_end(*ended));
     return notices;
 }
 

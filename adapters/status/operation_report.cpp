@@ -84,10 +84,6 @@ bool is_restore(const Operation& operation) {
     return std::holds_alternative<Restore>(operation.what);
 }
 
-const char* kind_of(const Operation& operation) {
-    return is_restore(operation) ? "restore" : "rollout";
-}
-
 std::string progress_text(const OperationReport& report) {
     std::string text = report.step;
     if (report.total > 0 && is_restore(report.operation))

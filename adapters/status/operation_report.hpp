@@ -25,10 +25,8 @@ struct OperationReport {
 std::optional<OperationReport> operation_report(const Facts& facts);
 
 bool is_restore(const Operation& operation);
-// "restore" or "rollout"
-const char* kind_of(const Operation& operation);
 
-// "restarts replica 2 (1 of 3 replicas done); waits for replica 2 to serve again"
+// "restarts replica 2 (1 of 3 done); waits for replica 2 to serve again"
 std::string progress_text(const OperationReport& report);
 
 // What this agent's deferred stop waits for; empty: no stop is deferred.

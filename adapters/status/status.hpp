@@ -1,6 +1,4 @@
-// An agent's report on itself and on its cluster, as JSON: its part of `quorate status`. `self` is
-// first-hand; `view` is how it sees the rest. The command line merges the answers of all agents
-// (tools/quorate/merge.hpp). docs/reference/status.md lists the fields.
+// Makes an agent's report on itself and on its cluster (agent_status.hpp) from the core's state.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +9,7 @@
 
 #include "adapters/api/explained.hpp"
 #include "adapters/seed/former_data.hpp"
-#include "adapters/status/backup_report.hpp"
-#include "adapters/status/control_plane_report.hpp"
+#include "adapters/status/agent_status.hpp"
 #include "adapters/status/problem.hpp"
 #include "core/model/state.hpp"
 #include "core/rules/recovery_plan.hpp"
@@ -31,14 +28,14 @@ struct StatusExtras {
     FormerData former_data = {};
     BackupReport backup = {};
     std::vector<Problem> problems = {};
-    Instant checked = {};      // Health::passed_at
     bool is_stuck = false;     // the agent; the state is that of its last step
     bool disk_stalls = false;  // a write to etcd's disk has not ended in time
     Bytes quota = {};          // quota_in_force
     std::optional<std::uint32_t> size_reached = {};  // the desired size that was last reached
 };
 
-std::string status_json(const State& state, const StatusExtras& extras);
+// nullopt: before its first event the agent knows nothing, not even its addresses.
+std::optional<AgentStatus> status_of(const State& state, const StatusExtras& extras);
 
 // `blocked`: the reason why this agent cannot rebuild a cluster; empty: it can.
 std::string plan_json(const RecoveryPlan& plan, const std::string& blocked);

@@ -151,6 +151,31 @@ TEST_F(LongRollingRestart, IsTakenBackByAbort) {
     EXPECT_EQ(running_with("--snapshot-count=777", 3), 0);
 }
 
+TEST_F(LongRollingRestart, TellsItsCommandThatItWasCancelled) {
+    form_of(3);
+    Process command = begin({"set", "snapshot_count=777"});
+    must({"abort"});
+    EXPECT_EQ(command.await_exit(), 8) << text_of(scratch / "command.log");
+}
+
+TEST_F(LongRollingRestart, IsFollowedFromAnotherTerminal) {
+    form_of(3);
+    Process command = begin({"set", "snapshot_count=777"});
+    cluster().await("the first step",
+                    [&] { return says(text_of(scratch / "command.log"), "of 3"); });
+    command.stop(SIGTERM);
+    EXPECT_TRUE(says(text_of(scratch / "command.log"), "to follow: quorate wait --for steady"));
+    must({"wait", "--for", "steady", "--timeout", "10m"});
+    EXPECT_EQ(operation().stage, OperationStage::done);
+}
+
+TEST_F(LongRollingRestart, IsNamedInTheReportAndIsNoFault) {
+    form_of(3);
+    must({"set", "snapshot_count=777"});
+    const std::string summary = cluster().command({"report", "-o", scratch / "page.html"}).out;
+    EXPECT_TRUE(says(summary, "A rolling restart (") && says(summary, "no fault")) << summary;
+}
+
 TEST_F(LongRollingRestart, IncludesReplicasThatAreAddedMeanwhile) {
     form_of(3);
     Process command = begin({"upgrade", "--etcd", marked_etcd()});

@@ -69,6 +69,27 @@ class Summary : public testing::Test {
     std::vector<Account> accounts;
 };
 
+TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
+    begin(3);
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    const auto all_see = [&](int second, OperationStage stage, const std::string& letters) {
+        ++record.revision.value;
+        record.operation = {OperationId{1}, {}, stage, "of last night", "", Restore{}};
+        for (std::uint32_t agent = 0; agent < 3; ++agent)
+            see(agent, second, RecordSeen{record, ""});
+        for (std::uint32_t agent = 0; agent < 3; ++agent)
+            probe(agent, second, letters);
+    };
+    all_see(2, OperationStage::open, "sss");
+    all_see(3, OperationStage::stopping, "---");
+    all_see(5, OperationStage::done, "---");
+    all_see(6, OperationStage::done, "sss");
+    EXPECT_SAYS("A restore (of last night) ran from 00:00:02 and was done at 00:00:05.");
+    EXPECT_SAYS(
+        "no fault. The journals show no loss of quorum; the cluster was stopped on request");
+}
+
 TEST_F(Summary, WithoutEventsAllIsUnknown) {
     EXPECT_SAYS("It is not known whether any faults occurred.");
 }

@@ -91,17 +91,16 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
                          const agent::BackupSettings& settings) {
     const auto begin = begin_variables(config);
     if (begin && begin->contains("QUORATE_BEGIN_EMPTY")) return {};
-    const nlohmann::json status = cluster_status(layout);
-    if (!status["lineage"].is_string())
-        return unavailable("no agent answers the backup's pod", "port 2381");
-    if (number_field(status, "/epoch") > 1) return {};  // it was restored or rebuilt
+    const ClusterStatus status = cluster_status(layout);
+    if (!status.lineage) return unavailable("no agent answers the backup's pod", "port 2381");
+    if (status.epoch > Epoch{1}) return {};  // it was restored or rebuilt
     const auto opened = store::open_store(settings.store);
     if (!opened) return tl::unexpected(opened.error());
     const auto listed = revisions::list_snapshots(**opened);
     if (!listed) return tl::unexpected(listed.error());
     for (const revisions::Manifest& one : listed->snapshots)
-        if (one.origin.lineage.value == text_field(status, "/lineage")) return {};
-    const std::string home = text_field(status, "/home", "/");
+        if (one.origin.lineage == status.lineage) return {};
+    const std::string& home = status.home;
     const std::size_t slash = home.find('/');
     return check_new_cluster_beside(
         settings.store, "to restore it, run kubectl quorate restore plan " + settings.store + " " +

@@ -14,6 +14,8 @@
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/places/machine/record.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/status/merge.hpp"
+#include "adapters/status/word_for.hpp"
 #include "core/rules/backup_choice.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
@@ -21,7 +23,6 @@
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/restore.hpp"
-#include "tools/quorate/merge.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -65,7 +66,7 @@ class SalvageReader {
     Epoch epoch() const { return record_.epoch; }
 
     // `store`: of the cluster's backup; empty: it has none.
-    Result<SalvagePlan> plan(Source backup, const std::string& store, const Json& problems) {
+    Result<SalvagePlan> plan(Source backup, const std::string& store, const ClusterStatus& status) {
         if (auto made = make_directory(scratch_.path()); !made) return tl::unexpected(made.error());
         // Pods read at the same time; on one machine the copies would share one disk.
         const auto policy = target_.cluster() ? std::launch::async : std::launch::deferred;
@@ -80,7 +81,7 @@ class SalvageReader {
         if (backup.place.empty()) backup.place = store;
         std::optional<Result<SurveyedBackup>> fetched;
         if (!backup.place.empty()) fetched = fetch_backup(backup, backup.place == store);
-        return plan_salvage(record_, replicas, fetched, problems);
+        return plan_salvage(record_, replicas, fetched, status);
     }
 
     // After plan(): a plain snapshot of this source in a file, and the timelines before it.
@@ -186,23 +187,19 @@ class SalvageReader {
     Revision backup_revision_;
 };
 
-// The status, with the next steps as this person types them. Prints why a salvage is out of the
-// question, if it is.
-tl::expected<Json, Exit> status_without_quorum(Target& target) {
+// Prints why a salvage is out of the question, if it is.
+tl::expected<ClusterStatus, Exit> status_without_quorum(Target& target) {
     auto status = target.status();
     if (!status) return tl::unexpected(target.print_failure(status.error()));
     const std::string see = "; see " + target.command("status");
-    for (const Json& member : (*status)["members"])
+    for (const MemberReport& member : status->members)
         if (serves_clients(member))
             return tl::unexpected(
-                fail(Exit::refused,
-                     text_in(member, "name") + " is serving, so quorum is not lost" + see));
+                fail(Exit::refused, member.name + " is serving, so quorum is not lost" + see));
     // Members that are starting, or being rebuilt, are about to write.
-    if ((*status)["phase"] != "parked")
+    if (status->phase != agent::Phase::parked)
         return tl::unexpected(fail(Exit::refused, "the cluster is not parked; its phase is " +
-                                                      text_in(*status, "phase") + see));
-    if (const auto& cluster = target.cluster())
-        spell_steps((*status)["problems"], cluster->spoken().name, cluster->spoken().flags);
+                                                      word_for(status->phase) + see));
     return std::move(*status);
 }
 
@@ -218,11 +215,8 @@ Exit with_plan(Target& target, const SalvageArguments& arguments,
     if (!status) return status.error();
     const auto record = record_of_target(target);
     if (!record) return target.print_failure(record.error());
-    const Json backup = status->value("backup", Json());
     SalvageReader reader(target, *record);
-    const auto plan =
-        reader.plan(arguments.backup, backup.is_object() ? backup.value("store", "") : "",
-                    (*status)["problems"]);
+    const auto plan = reader.plan(arguments.backup, status->backup.store, *status);
     return plan ? act(*plan, reader) : fail(Exit::failed, plan.error());
 }
 

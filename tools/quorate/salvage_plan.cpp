@@ -33,7 +33,7 @@ bool can_be_mended(const Finding& problem) {
 // One for each replica: the step of its last problem is the one to take first.
 std::vector<SalvageObstacle> obstacles_of(const ClusterRecord& record,
                                           const std::vector<SurveyedReplica>& replicas,
-                                          const Json& problems) {
+                                          const agent::ClusterStatus& status) {
     std::map<Ordinal, SalvageObstacle> found;
     for (const auto& [replica, entry] : record.replicas)
         found[replica] = {named({replica}),
@@ -46,13 +46,12 @@ std::vector<SalvageObstacle> obstacles_of(const ClusterRecord& record,
                 named({replica}),
                 "its volume was not read, so its content is unknown: " + text_of(survey.error())};
     }
-    for (const Json& json : problems) {
-        const Finding problem = agent::finding_in(json);
+    for (const Finding& problem : status.problems) {
         if (!problem.replica || !can_be_mended(problem)) continue;
         SalvageObstacle& one = found[*problem.replica];
         if (!one.cause.starts_with("its volume was not read")) one.cause = problem.what;
         one.subject = named({*problem.replica});
-        one.next_step = json.value("next_step", problem.step);
+        one.next_step = next_step_of(problem, status.prompt);
     }
     std::vector<SalvageObstacle> obstacles;
     for (const auto& [replica, one] : found)
@@ -114,9 +113,9 @@ std::string render_sources(const SalvagePlan& plan) {
 
 SalvagePlan plan_salvage(const ClusterRecord& record, const std::vector<SurveyedReplica>& replicas,
                          const std::optional<Result<SurveyedBackup>>& backup,
-                         const Json& problems) {
+                         const agent::ClusterStatus& status) {
     SalvagePlan plan{
-        record.lineage, record.epoch, {}, {}, obstacles_of(record, replicas, problems), {}};
+        record.lineage, record.epoch, {}, {}, obstacles_of(record, replicas, status), {}};
     std::vector<SalvageSource> sources;
     std::vector<LogPosition> reached;
     for (const auto& [replica, survey] : replicas) {

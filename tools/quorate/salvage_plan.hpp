@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/status/merge.hpp"
 #include "core/rules/losses.hpp"
 #include "core/rules/salvage_ranking.hpp"
 #include "tools/quorate/volume_survey.hpp"
@@ -52,10 +53,10 @@ struct SurveyedBackup {
     Revision revision;
 };
 
-// `backup`: nullopt if none is known. `problems`: those of the cluster's status, with `next_step`.
+// `backup`: nullopt if none is known.
 SalvagePlan plan_salvage(const ClusterRecord& record, const std::vector<SurveyedReplica>& replicas,
                          const std::optional<Result<SurveyedBackup>>& backup,
-                         const nlohmann::json& problems);
+                         const agent::ClusterStatus& status);
 
 // Of this choice among the contents of all sources, in this epoch. It is void as soon as a source
 // appears, disappears or changes.

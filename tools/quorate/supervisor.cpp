@@ -13,7 +13,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <nlohmann/json.hpp>
 #include <system_error>
 #include <vector>
 
@@ -210,9 +209,8 @@ bool Supervisor::may_be_signalled(std::uint32_t ordinal) const {
 }
 
 void Supervisor::find_leader() {
-    for (const nlohmann::json& answer : ask_status(layout_))
-        if (answer["self"]["leader"] == true)
-            leader_ = answer["self"]["ordinal"].get<std::uint32_t>();
+    for (const AgentStatus& answer : ask_status(layout_))
+        if (answer.self.leader) leader_ = answer.self.ordinal.value;
     leader_stops_at_ = Clock::now() + followers_lead;
 }
 

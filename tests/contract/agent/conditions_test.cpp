@@ -1,8 +1,6 @@
 // The conditions of a pod that show the state of its agent.
 #include <gtest/gtest.h>
 
-#include <nlohmann/json.hpp>
-
 #include "adapters/status/conditions_of.hpp"
 #include "adapters/status/status.hpp"
 #include "tests/support/parked_cases.hpp"
@@ -109,10 +107,10 @@ TEST(Conditions, OneWhoseVolumeAnswersNoReadsSaysSo) {
 TEST(Conditions, WhatWaitsForAPersonSaysSo) {
     for (const test::ParkedCase& one : test::parked_cases) {
         const Parked why = parked(one.state()).value();
-        const auto status = nlohmann::json::parse(status_json(one.state(), {}));
-        EXPECT_EQ(status["view"]["parked"]["reason"], why.reason);
-        EXPECT_EQ(status["view"]["parked"]["next_step"], why.next_step);
-        EXPECT_EQ(status["view"]["cluster_phase"], "parked");
+        const ClusterView view = status_of(one.state(), {}).value().view;
+        EXPECT_EQ(view.parked.value().reason, why.reason);
+        EXPECT_EQ(view.parked.value().next_step, why.next_step);
+        EXPECT_EQ(view.phase, Phase::parked);
         const std::string shown = conditions_of(one.state(), {}).front().message;
         EXPECT_TRUE(!why.replica || shown.find(why.reason) != std::string::npos) << shown;
     }

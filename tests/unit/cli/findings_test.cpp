@@ -6,11 +6,12 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "adapters/status/merge.hpp"
 #include "adapters/status/status.hpp"
+#include "adapters/status/status_json.hpp"
 #include "core/rules/readiness.hpp"
 #include "tests/support/parked_cases.hpp"
-#include "tools/quorate/merge.hpp"
-#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
@@ -22,7 +23,7 @@ using testing::Not;
 
 struct Problems : testing::Test {
     std::vector<State> agents{test::state(0), test::state(1), test::state(2)};
-    nlohmann::json causes = nlohmann::json::array();  // that agent 0 knows from outside its core
+    std::vector<agent::Problem> causes;  // that agent 0 knows from outside its core
 
     std::set<std::uint32_t> stalled;  // the replicas whose disks do not respond
 
@@ -35,8 +36,8 @@ struct Problems : testing::Test {
             state.facts.record->replicas[Ordinal{i}].surviving = LogPosition{Term{3}, LogIndex{90}};
     }
 
-    nlohmann::json merged() const {
-        std::vector<nlohmann::json> reported;
+    agent::ClusterStatus merged() const {
+        std::vector<agent::AgentStatus> reported;
         for (const State& state : agents) {
             agent::StatusExtras extras;
             for (const auto& [ordinal, probe] : state.facts.probes)
@@ -44,29 +45,29 @@ struct Problems : testing::Test {
             extras.disk_stalls = stalled.contains(state.facts.settings.self.value);
             if (extras.disk_stalls)
                 extras.problems = {{.what = "no disk", .step = "mend it", .unready = "DiskHangs"}};
-            reported.push_back(nlohmann::json::parse(agent::status_json(state, extras)));
+            if (reported.empty() && !causes.empty()) extras.problems = causes;
+            reported.push_back(*agent::status_in(status_text(status_of(state, extras))));
         }
-        if (!causes.empty()) reported[0]["self"]["problems"] = causes;
         return merge({}, reported);
     }
 
     std::string printed() const {
-        nlohmann::json all = merged();
-        spell_steps(all["problems"], "", " --dir D");
+        agent::ClusterStatus all = merged();
+        all.prompt.flags = " --dir D";
         return render_status(all, Colour::none);
     }
 };
 
 TEST_F(Problems, ASteadyClusterHasNone) {
-    EXPECT_EQ(merged()["phase"], "steady");
-    EXPECT_TRUE(merged()["problems"].empty()) << printed();
+    EXPECT_EQ(merged().phase, agent::Phase::steady);
+    EXPECT_TRUE(merged().problems.empty()) << printed();
 }
 
 TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
     without_quorum(agents[2], {2});
     agents[2].facts.probes[Ordinal{2}].status.answers = true;
-    EXPECT_EQ(merged()["phase"], "degraded");
-    EXPECT_TRUE(merged()["parked"].is_null());
+    EXPECT_EQ(merged().phase, agent::Phase::degraded);
+    EXPECT_FALSE(merged().parked);
     EXPECT_THAT(printed(), Not(HasSubstr("quorum")));
     EXPECT_THAT(printed(),
                 HasSubstr("replica 2, since 1970-01-01T00:15:40Z: the replica is cut off"));
@@ -75,7 +76,7 @@ TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
 TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
     test::park(agents[1].replica);
     agents[1].facts.etcd_running = false;
-    EXPECT_EQ(merged()["phase"], "degraded");
+    EXPECT_EQ(merged().phase, agent::Phase::degraded);
     EXPECT_TRUE(has_come({"parked", {}}, merged()));
     EXPECT_THAT(
         printed(),
@@ -93,8 +94,8 @@ TEST_F(Problems, EveryCauseToParkIsPrinted) {
 TEST_F(Problems, NoRebuildIsOfferedWhileTheVolumesOfAQuorumAreThere) {
     for (State& state : agents)
         without_quorum(state, {0, 1, 2});
-    causes.push_back({{"what", "out of memory"}, {"step", "raise the limit"}});
-    EXPECT_THAT(merged().dump(), Not(HasSubstr("recover")));
+    causes.push_back({.what = "out of memory", .step = "raise the limit"});
+    EXPECT_THAT(json_of(merged()).dump(), Not(HasSubstr("recover")));
     EXPECT_THAT(printed(), Not(HasSubstr("quorum is lost")));
     EXPECT_THAT(printed(), EndsWith("replica 0: out of memory\n  next step: raise the limit\n"));
 }
@@ -127,7 +128,7 @@ struct ProblemsWithoutSurvivor : Problems {
 TEST_F(ProblemsWithoutSurvivor, LeadToThePlanAlsoWhenOneVolumeIsEmpty) {
     agents[0].facts.disk->shape = DiskShape::empty;
     EXPECT_THAT(printed(), EndsWith("can be salvaged; run: quorate recover plan --dir D\n"));
-    EXPECT_EQ(merged()["parked"]["command"], nlohmann::json({"quorate", "recover", "plan"}));
+    EXPECT_EQ(merged().parked->command, (std::vector<std::string>{"quorate", "recover", "plan"}));
 }
 
 TEST_F(ProblemsWithoutSurvivor, BeginWithTheStepThatLosesNothing) {
@@ -179,48 +180,22 @@ TEST_F(Problems, AVoterThatIsDownCannotWriteEither) {
     EXPECT_THAT(printed(), HasSubstr("writes cannot complete: 1 of 3"));
 }
 
-TEST_F(Problems, TheQuorumMayDependOnAMemberThatIsNotReady) {
-    const auto depends_on = [&](std::uint32_t replica, bool etcd_runs) {
-        nlohmann::json status = merged();
-        if (etcd_runs) status["members"][replica]["etcd_pid"] = 4711;
-        return quorum_depends_on(status, Ordinal{replica});
-    };
-    stalled = {1};
-    EXPECT_FALSE(depends_on(1, true));
-    stalled = {1, 2};
-    EXPECT_TRUE(depends_on(1, true));
-    EXPECT_FALSE(depends_on(1, false));
-    stalled = {0, 1, 2};
-    EXPECT_TRUE(depends_on(1, true));
-    stalled = {};
-    for (State& state : agents)
-        test::none_serves(state, minutes(1));
-    EXPECT_FALSE(depends_on(1, true)) << "there is no quorum to lose";
-}
-
-TEST_F(Problems, TheQuorumMayDependOnAMemberWhoseAgentIsSilent) {
-    agents.pop_back();
-    EXPECT_FALSE(quorum_depends_on(merged(), Ordinal{2}));
-    stalled = {0};
-    EXPECT_TRUE(quorum_depends_on(merged(), Ordinal{2}));
-}
-
 TEST_F(Problems, AClusterIsNotPausedWhileASilentAgentRuns) {
-    EXPECT_TRUE(has_come({"paused", 0}, merge({.desired = 0}, {})));
-    EXPECT_FALSE(has_come({"paused", 0}, merge({.desired = 0, .agents = {Ordinal{1}}}, {})));
+    EXPECT_TRUE(has_come({"paused", 0}, agent::merge({.desired = 0}, {})));
+    EXPECT_FALSE(has_come({"paused", 0}, agent::merge({.desired = 0, .agents = {Ordinal{1}}}, {})));
 }
 
 TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
-    nlohmann::json problems;
+    std::vector<Finding> problems;
     const auto add = [&](std::uint32_t replica, Span since, const char* what, const char* step) {
-        problems.push_back(agent::finding_json(
-            {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", step}));
+        problems.push_back(
+            {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", step});
     };
     add(0, seconds(9), "shared", "restart 0");
     add(1, Span{}, "alone", "look");
     add(1, Span{}, "shared", "restart 1");
     add(2, seconds(7), "shared", "restart 2");
-    EXPECT_EQ(render_problems(problems, Colour::none),
+    EXPECT_EQ(render_problems(problems, {}, Colour::none),
               "\nreplica 1: alone\n  Quorate: waits\n  next step: look\n"
               "\nreplicas 0, 1, 2, since 1970-01-01T00:00:07Z: shared\n  Quorate: waits\n"
               "  next step for replica 0: restart 0\n"

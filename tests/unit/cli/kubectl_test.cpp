@@ -1,6 +1,8 @@
 // What kubectl quorate prints from the answers of kubectl, the API server and the agents.
 #include <gtest/gtest.h>
 
+#include "adapters/status/status_json.hpp"
+#include "tests/unit/cli/healthy_agents.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
@@ -148,45 +150,15 @@ TEST(KubectlYaml, IsReadAsTheJsonItWasMadeOf) {
 
 // --- Status --------------------------------------------------------------------------------------
 
-Json member(std::uint32_t ordinal) {
-    return {{"ordinal", ordinal},
-            {"name", "db-" + std::to_string(ordinal)},
-            {"member_id", "a" + std::to_string(ordinal)},
-            {"role", "voter"},
-            {"leader", ordinal == 1},
-            {"phase", "voting"},
-            {"ready", ordinal != 2},
-            {"client_url", "https://db-" + std::to_string(ordinal) + ":2379"},
-            {"peer_url", "https://db:2380"},
-            {"agent_pid", nullptr},
-            {"etcd_pid", nullptr},
-            {"revision", 5},
-            {"raft_term", 2},
-            {"raft_index", ordinal == 2 ? 90 : 100},
-            {"db_size_bytes", 20480},
-            {"etcd_version", "3.6.16"}};
-}
-
-Json own_answer(std::uint32_t ordinal) {
-    Json self = member(ordinal);
-    self["phase"] = "serving";
-    self["agent_pid"] = 1;
-    Json view = {{"event", 10},
-                 {"lineage", "L"},
-                 {"epoch", 1},
-                 {"stage", "formed"},
-                 {"record_revision", 9},
-                 {"desired", 3},
-                 {"authority", 1},
-                 {"cluster_phase", "following"},
-                 {"quorum_lost", false},
-                 {"repair", "idle"},
-                 {"parked", nullptr},
-                 {"last_decision", nullptr},
-                 {"voters", 3},
-                 {"learners", 0},
-                 {"members", {member(0), member(1), member(2)}}};
-    return Json::array({{{"self", self}, {"view", view}}});
+// Replica 2 is behind and does not serve.
+agent::AgentStatus own_answer(std::uint32_t ordinal) {
+    agent::AgentStatus answer = test::healthy_agents(3)[ordinal];
+    answer.view.authority = Ordinal{1};
+    answer.view.members[2].ready = false;
+    answer.view.members[2].raft_index = {90};
+    answer.view.members[2].client_url = "https://db-2:2379";
+    answer.self.client_url = "https://db-" + std::to_string(ordinal) + ":2379";
+    return answer;
 }
 
 const Json statefulset = {
@@ -208,7 +180,8 @@ std::vector<PodReply> two_of_three() {
     std::vector<PodReply> replies;
     for (const std::uint32_t i : {0U, 1U}) {
         const std::string name = "db-" + std::to_string(i);
-        replies.push_back({{Ordinal{i}, name, running(name)}, own_answer(i).dump()});
+        replies.push_back(
+            {{Ordinal{i}, name, running(name)}, agent::statuses_text({own_answer(i)})});
     }
     replies.push_back(
         {{Ordinal{2}, "db-2", nullptr}, unavailable("the pod does not exist", "db-2")});
@@ -218,7 +191,7 @@ std::vector<PodReply> two_of_three() {
 constexpr std::int64_t five_minutes_later = 1767225600 + 300;
 
 TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
-    const Json picture = picture_of(statefulset, two_of_three(), db);
+    const Picture picture = picture_of(statefulset, two_of_three(), db);
     EXPECT_EQ(render_replicas(picture, Width::normal, five_minutes_later),
               "NAME  READY  ROLE    PHASE    MEMBER-ID  ETCD    AUTHORITY  AGE\n"
               "db-0  yes    voter   serving  a0         3.6.16  -          5m\n"
@@ -232,25 +205,22 @@ TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
 
 TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
     std::vector<PodReply> replies = two_of_three();
-    Json answer = own_answer(1);
-    answer[0]["view"]["authority"] = nullptr;
-    replies[1].said = answer.dump();
-    EXPECT_TRUE(picture_of(statefulset, replies, db)["status"]["authority"].is_null());
+    agent::AgentStatus answer = own_answer(1);
+    answer.view.authority.reset();
+    replies[1].said = agent::statuses_text({answer});
+    EXPECT_FALSE(picture_of(statefulset, replies, db).status.authority);
 }
 
 TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
     std::vector<PodReply> replies = two_of_three();
-    Json answer = own_answer(0);
-    answer[0]["self"]["control_plane"] = {{"running", true},
-                                          {"pid", 7},
-                                          {"exits", 2},
-                                          {"last_exit", "exited unexpectedly, signal 9"}};
-    replies[0].said = answer.dump();
+    agent::AgentStatus answer = own_answer(0);
+    answer.self.agent->control_plane = {true, 7, 2, "exited unexpectedly, signal 9"};
+    replies[0].said = agent::statuses_text({answer});
     // Kubernetes sorts the containers by name.
     Json& containers = replies[0].pod.object["status"]["containerStatuses"];
     containers.insert(containers.begin(), Json{{"name", "control-plane"}, {"restartCount", 9}});
-    const Json picture = picture_of(statefulset, replies, db);
-    EXPECT_EQ(picture["pods"][0]["restarts"], 2) << "those of etcd's container";
+    const Picture picture = picture_of(statefulset, replies, db);
+    EXPECT_EQ(json_of(picture)["pods"][0]["restarts"], 2) << "those of etcd's container";
     const std::string text = render_replicas(picture, Width::normal, five_minutes_later);
     EXPECT_NE(text.find("AGE  CONTROL-PLANE\n"), std::string::npos) << text;
     EXPECT_NE(text.find("5m   runs, 2 exits\n"), std::string::npos) << text;
@@ -275,9 +245,9 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
     std::vector<PodReply> replies;
     replies.push_back({{Ordinal{0}, "db-0", running("db-0")},
                        refused("User \"eve\" cannot create resource \"pods/exec\"", "db-0")});
-    const Json picture = picture_of(statefulset, replies, db);
-    EXPECT_EQ(picture["pods"][0]["answers"], false);
-    EXPECT_EQ(picture["status"]["phase"], "unknown");
+    const Picture picture = picture_of(statefulset, replies, db);
+    EXPECT_EQ(json_of(picture)["pods"][0]["answers"], false);
+    EXPECT_EQ(json_of(picture)["status"]["phase"], "unknown");
     EXPECT_NE(render_replicas(picture, Width::normal, five_minutes_later).find("db-0  no     -"),
               std::string::npos);
     EXPECT_NE(render_verdict(picture, db).find("db-0 does not answer: User \"eve\" cannot create"),
@@ -286,11 +256,11 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
 
 TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     std::vector<PodReply> replies = two_of_three();
-    Json answer = own_answer(0);
-    answer[0]["view"]["parked"] = {{"reason", "quorum is lost"},
-                                   {"next_step", "run: quorate recover plan"},
-                                   {"replica", nullptr}};
-    replies[0].said = answer.dump();
+    agent::AgentStatus answer = own_answer(0);
+    answer.view.parked = {ParkedBy::space, {}, "the database is full", "run: quorate recover plan"};
+    answer.view.diagnosis.findings = {
+        {Topic::parked, {}, {}, "the database is full", "", "run", {"quorate", "recover", "plan"}}};
+    replies[0].said = agent::statuses_text({answer});
     const std::string text = render_verdict(picture_of(statefulset, replies, db), db);
     EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),

@@ -6,7 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/quorate/print/render.hpp"
+#include "adapters/status/status_json.hpp"
+#include "tools/quorate/print/status_text.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -51,10 +52,10 @@ MemberStatus serving(std::uint32_t ordinal) {
 }
 
 Json status_from(const State& state, const StatusExtras& extras) {
-    return Json::parse(status_json(state, extras));
+    return Json::parse(status_text(status_of(state, extras)));
 }
 
-TEST(Status, BeforeTheFirstEventThereIsNothingToSay) { EXPECT_EQ(status_json({}, {}), "{}"); }
+TEST(Status, BeforeTheFirstEventThereIsNothingToSay) { EXPECT_FALSE(status_of({}, {})); }
 
 TEST(Status, OwnPartIsFirstHand) {
     const Json json = status_from(state_of_three(), {.etcd_pid = 77, .latest = {{0, serving(0)}}});
@@ -79,7 +80,7 @@ TEST(Status, AMemberThatAnotherProgramAddedIsListedWithItsAddress) {
                                     {"name", ""},
                                     {"role", "learner"},
                                     {"peer_urls", {"http://10.0.0.9:2380"}}}}));
-    EXPECT_EQ(cli::render_others(others),
+    EXPECT_EQ(cli::render_others(status_of(state, {})->view.other_members),
               "member beef belongs to no replica: learner at http://10.0.0.9:2380\n");
 }
 
@@ -101,12 +102,13 @@ TEST(Status, AStuckReplicaIsNeitherServingNorAVoterAfterItsRemoval) {
 }
 
 TEST(Status, TheQuotaIsShownForTheFullestMember) {
-    Json members = Json::array();
+    MemberReports members;
     for (const std::uint64_t mebibytes : {512, 1536, 1024}) {
         MemberStatus own = serving(0);
         own.db_size = Bytes{mebibytes << 20};
-        members.push_back(status_from(
-            state_of_three(), {.latest = {{0, own}}, .quota = Bytes{2048UL << 20}})["self"]);
+        members.push_back(
+            status_of(state_of_three(), {.latest = {{0, own}}, .quota = Bytes{2048UL << 20}})
+                ->self);
     }
     EXPECT_EQ(cli::render_quota(members), "the database uses 1.5 GiB of its 2.0 GiB quota (75%)\n");
 }
@@ -160,12 +162,12 @@ TEST(Status, FormerDataIsNamedAndSoIsWhatWasDeletedOfIt) {
     extras.former_data.deleted = {{kept, "the volume was full"}};
     const Json self = status_from(state_of_three(), extras)["self"];
     EXPECT_EQ(self["set_aside"]["kept"][0]["epoch"], 2);
-    EXPECT_EQ(cli::render_set_aside(Json::array({self})),
+    EXPECT_EQ(cli::render_set_aside({status_of(state_of_three(), extras)->self}),
               "quorate-0: old data is kept in " + kept.path.string() +
                   " and 1 more, 6.0 MiB\nquorate-0: deleted the "
                   "old data " +
                   kept.path.string() + ": the volume was full\n");
-    EXPECT_EQ(cli::render_set_aside(Json::array({status_from(state_of_three(), {})["self"]})), "");
+    EXPECT_EQ(cli::render_set_aside({status_of(state_of_three(), {})->self}), "");
 }
 
 TEST(Status, OthersAreTheListAndTheNewestAnswers) {
@@ -256,6 +258,24 @@ TEST(Status, WhatOnlyAPersonCanMendIsParkedAlsoWhileMembersServe) {
         const std::string reason = view["parked"]["reason"];
         EXPECT_NE(reason.find("bad bytes"), std::string::npos) << view;
     }
+}
+
+TEST(Status, ArrivesAsItWasSent) {
+    State state = state_of_three();
+    state.cluster.phase = ClusterPhase::parked;
+    StatusExtras extras{.etcd_pid = 77, .latest = {{0, serving(0)}}, .problems = {{"what"}}};
+    extras.backup = {.known = true, .store = "file:///b", .running = true, .age = seconds(3)};
+    extras.backup.health = BackupHealth::drill_failed;
+    extras.backup.problem.emplace().what = "the drill failed";
+    const std::string sent = status_text(status_of(state, extras));
+    EXPECT_EQ(status_text(status_in(sent)), sent);
+}
+
+TEST(Status, FieldsOfOtherTypesAreSkipped) {
+    Json json = status_from(state_of_three(), {});
+    json["view"]["members"] = {1, "a", {{"ordinal", -1}, {"ready", "yes"}}};
+    json["self"]["problems"] = "none";
+    EXPECT_FALSE(status_in(json.dump()).value().view.members.at(2).ready);
 }
 
 TEST(Status, BytesThatAreNoTextDoNotHurt) {

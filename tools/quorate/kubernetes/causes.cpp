@@ -319,22 +319,16 @@ class Inquiry {
 
 }  // namespace
 
-void add_causes(const Cluster& cluster, Json& picture) {
+void add_causes(const Cluster& cluster, Picture& picture) {
     Inquiry inquiry(cluster);
-    for (std::size_t i = 0; i < cluster.pods().size(); ++i) {
-        const Pod& pod = cluster.pods()[i];
-        const bool answers = picture["pods"][i]["answers"] == true;
-        const auto cause = inquiry.cause_of(pod, answers);
-        if (!cause) continue;
-        picture["status"]["problems"].push_back(
-            {{"topic", "replica"},
-             {"replica", pod.ordinal.value},
-             {"since_us", seconds_in(cause->since).value_or(0) * 1'000'000},
-             {"what", cause->what},
-             {"doing",
-              answers ? "the agent is running again" : "waits for Kubernetes to run the pod"},
-             {"step", cause->step},
-             {"command", cause->command}});
+    for (const auto& [pod, silent_because] : picture.pods) {
+        const bool answers = silent_because.empty();
+        if (const auto cause = inquiry.cause_of(pod, answers))
+            picture.status.problems.push_back(
+                {Topic::replica, pod.ordinal,
+                 Instant{} + seconds(seconds_in(cause->since).value_or(0)), cause->what,
+                 answers ? "the agent is running again" : "waits for Kubernetes to run the pod",
+                 cause->step, cause->command});
     }
 }
 

@@ -2,12 +2,12 @@
 // killed, or cannot be reached.
 #pragma once
 
-#include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/kubernetes/picture.hpp"
 
 namespace quorate::cli::kubectl {
 
 // Appends them to `status.problems` of a picture (picture.hpp). Events, claims and nodes are read
 // only if an agent did not answer; those that the caller may not read are left out.
-void add_causes(const Cluster& cluster, Json& picture);
+void add_causes(const Cluster& cluster, Picture& picture);
 
 }  // namespace quorate::cli::kubectl

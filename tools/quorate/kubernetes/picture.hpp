@@ -4,19 +4,33 @@
 #include <string>
 #include <vector>
 
+#include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {
 
+struct PodReport {
+    Pod pod;
+    std::string silent_because;  // empty: its agent answers
+};
+
+struct Picture {
+    Json statefulset;
+    std::vector<PodReport> pods;
+    agent::ClusterStatus status;
+};
+
 // `replies`: for each replica, the output of `quorate status --own` in its pod.
+Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
+                   const Spoken& spoken);
+
 // docs/reference/kubectl.md lists the fields.
-Json picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
-                const Spoken& spoken);
+Json json_of(const Picture& picture);
 
 enum class Width { normal, wide };
 // One line for each replica, with ages as of `now` (seconds since 1970).
-std::string render_replicas(const Json& picture, Width width, std::int64_t now);
+std::string render_replicas(const Picture& picture, Width width, std::int64_t now);
 // The state of the cluster, why it is parked and the next step, and the pods that did not answer.
-std::string render_verdict(const Json& picture, const Spoken& spoken);
+std::string render_verdict(const Picture& picture, const Spoken& spoken);
 
 }  // namespace quorate::cli::kubectl

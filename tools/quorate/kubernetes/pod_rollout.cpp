@@ -86,10 +86,10 @@ Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
 
 }  // namespace
 
-void add_pod_rollout(const Cluster& cluster, Json& picture) {
-    Json& status = picture["status"];
+void add_pod_rollout(const Cluster& cluster, Picture& picture) {
+    agent::ClusterStatus& status = picture.status;
     const auto add = [&status](const std::optional<Finding>& finding) {
-        if (finding) status["problems"].push_back(agent::finding_json(*finding));
+        if (finding) status.problems.push_back(*finding);
     };
     for (const Pod& pod : cluster.pods())
         add(waiting_pod(cluster, pod));
@@ -98,8 +98,8 @@ void add_pod_rollout(const Cluster& cluster, Json& picture) {
     // A person who may not read Services still gets the rest.
     if (const auto change = unfinished_change(cluster).value_or(std::nullopt))
         add(finding_of(cluster, *change));
-    if (status["phase"] == "steady" && pods_remain_to_be_replaced(cluster))
-        status["phase"] = "rolling-out";
+    if (status.phase == agent::Phase::steady && pods_remain_to_be_replaced(cluster))
+        status.phase = agent::Phase::rolling_out;
 }
 
 }  // namespace quorate::cli::kubectl

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <nlohmann/json.hpp>
 
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {

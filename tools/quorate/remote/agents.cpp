@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <future>
-#include <nlohmann/json.hpp>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
@@ -14,17 +13,12 @@
 #include "adapters/places/machine/desired.hpp"
 #include "adapters/places/machine/lease.hpp"
 #include "adapters/places/machine/record.hpp"
-#include "adapters/status/backup_report.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/merge.hpp"
-#include "tools/quorate/print/json_text.hpp"
-#include "tools/quorate/print/render.hpp"
 #include "tools/quorate/restore/beginning.hpp"
 
 namespace quorate::cli {
-
-using Json = nlohmann::json;
 
 std::vector<Ordinal> reachable(const machine::Layout& layout) {
     std::vector<Ordinal> ordinals;
@@ -34,31 +28,25 @@ std::vector<Ordinal> reachable(const machine::Layout& layout) {
     return ordinals;
 }
 
-std::vector<Json> ask_status(const machine::Layout& layout, Span deadline) {
+std::vector<AgentStatus> ask_status(const machine::Layout& layout, Span deadline) {
     // In parallel: agents that hang delay this by one deadline, not by one each.
     std::vector<std::future<Result<std::string>>> asked;
     for (const Ordinal ordinal : reachable(layout))
         asked.push_back(std::async(std::launch::async, [socket = layout.socket(ordinal), deadline] {
             return api::Client(socket).status(deadline);
         }));
-    std::vector<Json> answers;
-    for (auto& one : asked) {
-        const auto text = one.get();
-        if (!text) continue;
-        Json json = json_in(*text);
-        if (json.is_object() && json.contains("self")) answers.push_back(std::move(json));
-    }
+    std::vector<AgentStatus> answers;
+    for (auto& one : asked)
+        if (auto status = agent::status_in(one.get().value_or("")))
+            answers.push_back(std::move(*status));
     return answers;
 }
 
 namespace {
 
-// Null when there is no answer, or when it is not from an agent.
-Json status_page(const std::string& host) {
-    const auto body = http::get({host, pod_pages_port, "/status"}, ask_deadline);
-    if (!body) return nullptr;
-    Json json = json_in(*body);
-    return json.is_object() && json.contains("self") ? json : Json();
+std::optional<AgentStatus> status_page(const std::string& host) {
+    return agent::status_in(
+        http::get({host, pod_pages_port, "/status"}, ask_deadline).value_or(""));
 }
 
 // https://HOST:PORT
@@ -68,18 +56,21 @@ std::string host_in(const std::string& url) {
     return url.substr(from + 3, url.rfind(':') - from - 3);
 }
 
-Json pod_status(const machine::Layout& layout) {
-    std::vector<Json> answers = ask_status(layout);
+ClusterStatus pod_status(const machine::Layout& layout) {
+    std::vector<AgentStatus> answers = ask_status(layout);
     // The backup's pod has no agent. This Service leads to any of them.
     if (const char* agents = std::getenv("QUORATE_AGENTS"); agents != nullptr && answers.empty())
-        if (Json any = status_page(agents); !any.is_null()) answers.push_back(std::move(any));
-    Known known;
-    if (answers.empty()) return merge(known, answers);
-    for (Json& other : ask_pages(answers.front()))
-        answers.push_back(std::move(other));
-    known.authority = authority_in(answers);
-    Json status = merge(known, answers);
-    if (status["backup"]["state"] == "none") status["backup"]["next_step"] = backup_step_in_pods;
+        if (auto any = status_page(agents)) answers.push_back(std::move(*any));
+    if (answers.empty()) return agent::merge({}, answers);
+    std::vector<std::future<std::optional<AgentStatus>>> asked;
+    for (const MemberReport& member : answers.front().view.members)
+        if (member.ordinal != answers.front().self.ordinal && asked.size() < limits::replicas_max)
+            asked.push_back(
+                std::async(std::launch::async, status_page, host_in(member.client_url)));
+    for (auto& one : asked)
+        if (auto other = one.get()) answers.push_back(std::move(*other));
+    ClusterStatus status = merge({.authority = lease_holder_in(answers)}, answers);
+    status.backup_step = agent::backup_step_in_pods;
     return status;
 }
 
@@ -92,71 +83,55 @@ std::string command_of_backup(const machine::Layout& layout) {
 }
 
 // While no agent answers, the file still says whether there is a backup.
-void complete_backup(Json& backup, const machine::Layout& layout) {
-    if (backup["state"] == "unknown")
-        if (const auto read = agent::read_backup_settings(backup_settings_file(layout))) {
-            const agent::BackupSettings settings = read->value_or(agent::BackupSettings());
-            backup = agent::backup_json({.known = true,
-                                         .store = settings.enabled ? settings.store : "",
-                                         .continuous = settings.continuous,
-                                         .encrypted = is_encrypted(settings)});
-            backup.erase("running");
-            backup["replica"] = nullptr;
-        }
-    if (backup["state"] == "none")
-        backup["next_step"] = "to turn it on: quorate backup enable STORE" + in_dir(layout);
+agent::BackupReport backup_by_file(const machine::Layout& layout) {
+    const auto read = agent::read_backup_settings(backup_settings_file(layout));
+    if (!read) return {};
+    const agent::BackupSettings settings = read->value_or(agent::BackupSettings());
+    return {.known = true,
+            .store = settings.enabled ? settings.store : "",
+            .continuous = settings.continuous,
+            .encrypted = is_encrypted(settings)};
+}
+
+// An agent can only say that some snapshot would help. This program knows the backup.
+void name_backup_in(std::string& step, const machine::Layout& layout) {
+    constexpr std::string_view any_snapshot = "a snapshot (quorate up --from)";
+    if (!step.ends_with(any_snapshot)) return;
+    if (const std::string command = command_of_backup(layout); !command.empty())
+        step.replace(step.size() - any_snapshot.size(), any_snapshot.size(),
+                     "the backup: " + command);
 }
 
 // A printed command must work as it stands, and only this program knows the directory.
-void complete_next_step(Json& parked, const machine::Layout& layout) {
-    if (!parked.is_object() || layout.root() == default_dir()) return;
-    std::string step = parked.value("next_step", "");
-    constexpr std::string_view any_snapshot = "a snapshot (quorate up --from)";
-    if (step.ends_with(any_snapshot))
-        if (const std::string command = command_of_backup(layout); !command.empty()) {
-            step.resize(step.size() - any_snapshot.size());
-            parked["next_step"] = step + "the backup: " + command;
-        }
-    if (const Json command = parked.value("command", Json::array()); !command.empty())
-        if (step.ends_with(command.back().get<std::string>()))
-            parked["next_step"] = step + in_dir(layout);
+void complete_next_step(agent::ParkedReport& parked, const machine::Layout& layout) {
+    name_backup_in(parked.next_step, layout);
+    if (!parked.command.empty() && parked.next_step.ends_with(parked.command.back()))
+        parked.next_step += in_dir(layout);
 }
 
 // An agent whose disk fails can neither run nor log why. Only its absence makes it safe to touch
 // that disk: on one that hangs, the agent would still be there.
-void name_failing_disk(Json& problem, const machine::Layout& layout, const Known& known) {
-    if (problem["topic"] != "agent") return;
-    const Ordinal replica{problem["replica"].get<std::uint32_t>()};
+void name_failing_disk(Finding& problem, const machine::Layout& layout, const agent::Known& known) {
+    if (problem.topic != Topic::agent || !problem.replica) return;
+    const Ordinal replica = *problem.replica;
     if (std::ranges::count(known.agents, replica) > 0) return;
     const FileDescriptor log(::open(layout.agent_log(replica).c_str(), O_WRONLY | O_CLOEXEC));
     const int error = log.get() < 0 ? errno : 0;
     if (error != EIO && error != EROFS && error != ESTALE && error != ENOTCONN) return;
-    problem["what"] = "its agent cannot start, because the disk of " +
-                      layout.replica(replica).string() +
-                      " fails: " + std::generic_category().message(error);
-    problem["doing"] = "keeps trying to start the agent";
-    problem["step"] =
+    problem.what = "its agent cannot start, because the disk of " +
+                   layout.replica(replica).string() +
+                   " fails: " + std::generic_category().message(error);
+    problem.doing = "keeps trying to start the agent";
+    problem.step =
         "repair and remount the disk, or mount an empty one; the kernel's log has the cause";
-    problem["command"] = {"dmesg"};
+    problem.command = {"dmesg"};
 }
 
 }  // namespace
 
-std::vector<Json> ask_pages(const Json& own) {
-    std::vector<std::future<Json>> asked;
-    for (const Json& member : own["view"]["members"])
-        if (member["ordinal"] != own["self"]["ordinal"])
-            asked.push_back(std::async(std::launch::async, status_page,
-                                       host_in(member["client_url"].get<std::string>())));
-    std::vector<Json> answers;
-    for (auto& one : asked)
-        if (Json json = one.get(); !json.is_null()) answers.push_back(std::move(json));
-    return answers;
-}
-
-Json cluster_status(const machine::Layout& layout) {
+ClusterStatus cluster_status(const machine::Layout& layout) {
     if (is_pod(layout)) return pod_status(layout);
-    Known known;
+    agent::Known known;
     if (const auto desired = machine::read_desired(layout.desired()); desired && *desired)
         known.desired = (*desired)->replicas;
     if (const auto holder = machine::Lease(layout.lease(), Ordinal{0}).holder(); holder)
@@ -166,31 +141,26 @@ Json cluster_status(const machine::Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
             known.agents.push_back(Ordinal{i});
-    Json status = merge(known, ask_status(layout));
-    complete_next_step(status["parked"], layout);
-    complete_backup(status["backup"], layout);
-    for (Json& problem : status["problems"])
+    ClusterStatus status = merge(known, ask_status(layout));
+    status.prompt.flags = in_dir(layout);
+    status.backup_step = "to turn it on: quorate backup enable STORE" + in_dir(layout);
+    if (!status.backup.known) status.backup = backup_by_file(layout);
+    if (status.parked) complete_next_step(*status.parked, layout);
+    for (Finding& problem : status.problems) {
         name_failing_disk(problem, layout, known);
-    spell_steps(status["problems"], "", in_dir(layout));
-    for (Json& problem : status["problems"])
-        if (problem["command"].empty()) complete_next_step(problem, layout);
+        if (problem.command.empty()) name_backup_in(problem.step, layout);
+    }
     return status;
 }
 
-bool trusts_others(const Json& self, std::vector<std::string> trusted) {
-    const Json reported = self.value("etcd_trusts", Json::array());
-    auto own = reported.get<std::vector<std::string>>();
-    if (own.empty()) return false;
-    std::sort(own.begin(), own.end());
-    std::sort(trusted.begin(), trusted.end());
-    return own != trusted;
+bool trusts_others(const MemberReport& self, const std::vector<std::string>& trusted) {
+    return self.agent && !self.agent->etcd_trusts.empty() &&
+           !std::ranges::is_permutation(self.agent->etcd_trusts, trusted);
 }
 
 bool next_may_start(const std::string& status) {
-    const Json json = json_in(status);
-    if (!json.is_object() || !json.contains("self")) return false;
-    const Json& self = json["self"];
-    return self["ready"] == true || self["awaits_peers"] == true;
+    const auto answer = agent::status_in(status);
+    return answer && (answer->self.ready || answer->self.agent->awaits_peers);
 }
 
 }  // namespace quorate::cli

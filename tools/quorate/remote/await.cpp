@@ -3,17 +3,14 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
-#include <nlohmann/json.hpp>
-#include <set>
 #include <thread>
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/status/findings.hpp"
-#include "adapters/status/operation_json.hpp"
+#include "adapters/status/word_for.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/print/json_text.hpp"
-#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/target.hpp"
 
@@ -22,18 +19,18 @@ namespace {
 
 constexpr Span quiet_for = seconds(3);
 
-Exit did_not_come(const Target& target, const Awaited& awaited, const nlohmann::json& status,
-                  Span timeout) {
+Exit did_not_come(const Awaited& awaited, const ClusterStatus& status, Span timeout) {
     std::string line = "not " + awaited.state;
     if (awaited.replicas) line += " with " + std::to_string(*awaited.replicas) + " replicas";
-    line += " after " + agent::to_text(timeout) + ": phase is " + plain_text(status["phase"]) +
-            ", desired " + plain_text(status["desired"]) + ", ready:";
+    line += " after " + agent::to_text(timeout) + ": phase is " + word_for(status.phase) +
+            ", desired " + number_or_dash(status.desired) + ", ready:";
     const std::size_t before = line.size();
-    for (const auto& member : status["members"])
-        if (member["ready"] == true) line += " " + plain_text(member["ordinal"]);
+    for (const MemberReport& member : status.members)
+        if (member.ready) line += " " + std::to_string(member.ordinal.value);
     if (line.size() == before) line += " none";
-    const Exit exit = fail(status["parked"].is_null() ? Exit::timed_out : Exit::refused, line);
-    print_problems(target, status["problems"]);
+    const Exit exit = fail(status.parked ? Exit::refused : Exit::timed_out, line);
+    if (running_operation(status) != nullptr) std::cerr << render_operation(status);
+    print_problems(status);
     return exit;
 }
 
@@ -73,10 +70,9 @@ void Progress::show_step(const agent::OperationReport& report) {
     quiet_until_ = clock::since_boot() + quiet_for;
 }
 
-void Progress::show_problems(const Target& target, const nlohmann::json& status) {
+void Progress::show_problems(const ClusterStatus& status) {
     if (clock::since_boot() < quiet_until_) return;
-    for (const nlohmann::json& problem : status["problems"]) {
-        const Finding one = agent::finding_in(problem);
+    for (const Finding& one : status.problems) {
         const std::string line = "waiting: " + agent::headline_of(one) +
                                  (one.topic == Topic::work ? "; Quorate " + one.doing : "");
         if (!shown_.insert(line).second) continue;
@@ -84,27 +80,25 @@ void Progress::show_problems(const Target& target, const nlohmann::json& status)
         if (one.topic < Topic::quorum)
             std::cerr << line << std::endl;
         else
-            print_problems(target, nlohmann::json::array({problem}));
+            std::cerr << render_problems({one}, status.prompt, Colour::none);
         quiet_until_ = clock::since_boot() + quiet_for;
     }
 }
 
-void print_problems(const Target& target, nlohmann::json problems) {
-    if (const auto& cluster = target.cluster())
-        spell_steps(problems, cluster->spoken().name, cluster->spoken().flags);
-    std::cerr << render_problems(problems, Colour::none);
+void print_problems(const ClusterStatus& status) {
+    std::cerr << render_problems(status.problems, status.prompt, Colour::none);
 }
 
-bool has_come(const Awaited& awaited, const nlohmann::json& status) {
-    if (awaited.replicas && status["desired"] != *awaited.replicas) return false;
+bool has_come(const Awaited& awaited, const ClusterStatus& status) {
+    if (awaited.replicas && status.desired != awaited.replicas) return false;
     // A cluster that is parked because it lost its quorum counts too.
-    if (awaited.state == "quorum-lost") return status["quorum_lost"] == true;
+    if (awaited.state == "quorum-lost") return status.quorum_lost;
     // One parked replica counts, although the cluster is only degraded.
-    if (awaited.state == "parked") return !status["parked"].is_null();
+    if (awaited.state == "parked") return status.parked.has_value();
     // An agent that still runs, but does not answer, is among the problems.
     if (awaited.state == "paused")
-        return status["desired"] == 0 && status["members"].empty() && status["problems"].empty();
-    return status["phase"] == awaited.state;
+        return status.desired == 0U && status.members.empty() && status.problems.empty();
+    return word_for(status.phase) == awaited.state;
 }
 
 Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout) {
@@ -116,21 +110,26 @@ Exit await(Target& target, const Awaited& awaited, Span timeout) {
     Progress progress(std::cerr);
     Polling polling(target, timeout);
     // An API server that fails for a moment does not end the wait.
-    Result<nlohmann::json> status = unavailable("no agent answers", "");
+    Result<ClusterStatus> status = unavailable("no agent answers", "");
+    OperationId awaited_operation;
     while (polling.next()) {
         status = target.status();
         if (!status) continue;
+        if (const auto& last = status->operation;
+            last && last->operation.id == awaited_operation && has_ended(last->operation))
+            progress.show_step(*last);
         if (has_come(awaited, *status)) return Exit::ok;
-        const auto operation = agent::operation_in((*status)["operation"]);
-        if (operation && !has_ended(operation->operation)) progress.show_step(*operation);
-        progress.show_problems(target, *status);
+        if (const auto* operation = running_operation(*status)) {
+            progress.show_step(*operation);
+            awaited_operation = operation->operation.id;
+        }
+        progress.show_problems(*status);
     }
     if (polling.cluster_has_stopped())
         return fail(Exit::unreachable,
                     target.home()->root().string() +
                         ": the cluster is no longer running; start it with quorate up");
-    return status ? did_not_come(target, awaited, *status, timeout)
-                  : target.print_failure(status.error());
+    return status ? did_not_come(awaited, *status, timeout) : target.print_failure(status.error());
 }
 
 }  // namespace quorate::cli

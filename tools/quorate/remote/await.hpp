@@ -2,14 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <ostream>
 #include <set>
 #include <string>
 
 #include "adapters/places/machine/layout.hpp"
-#include "adapters/status/operation_report.hpp"
+#include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
 
@@ -45,7 +44,7 @@ class Progress {
     explicit Progress(std::ostream& steps);
     void show_step(const agent::OperationReport& report);
     // To stderr, and only after a few seconds: most problems pass sooner.
-    void show_problems(const Target& target, const nlohmann::json& status);
+    void show_problems(const agent::ClusterStatus& status);
 
   private:
     std::ostream& steps_;
@@ -54,14 +53,14 @@ class Progress {
     std::set<std::string> shown_;
 };
 
-void print_problems(const Target& target, nlohmann::json problems);  // to stderr
+void print_problems(const agent::ClusterStatus& status);  // to stderr
 
 struct Awaited {
     std::string state;  // steady, quorum-lost, parked, paused
     std::optional<std::uint32_t> replicas;
 };
 
-bool has_come(const Awaited& awaited, const nlohmann::json& status);
+bool has_come(const Awaited& awaited, const agent::ClusterStatus& status);
 
 // Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended. After a few seconds it prints to stderr what it is waiting for.

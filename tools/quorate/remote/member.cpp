@@ -6,7 +6,6 @@
 #include <array>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <thread>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/url.hpp"
@@ -21,14 +20,15 @@
 #include "adapters/places/machine/record.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "adapters/seed/private_etcd.hpp"
+#include "adapters/status/merge.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/merge.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 
@@ -39,25 +39,25 @@ namespace {
 constexpr Span stall_max = seconds(10);
 
 // A busy disk makes the only member unready for a moment, which is no reason to refuse a command.
-nlohmann::json after_a_stall(const machine::Layout& layout, nlohmann::json status) {
-    const Instant deadline = clock::since_boot() + stall_max;
-    while (std::ranges::none_of(status["members"], serves_quorate) &&
-           std::ranges::any_of(status["members"], disk_stalls) && clock::since_boot() < deadline) {
-        std::this_thread::sleep_for(look_period);  // agents send no events
+ClusterStatus after_a_stall(const machine::Layout& layout, ClusterStatus status) {
+    const Target target(layout);
+    for (Polling polling(target, stall_max);
+         std::ranges::none_of(status.members, agent::serves_quorate) &&
+         std::ranges::any_of(status.members, agent::disk_stalls) && polling.next();)
         status = cluster_status(layout);
-    }
     return status;
 }
 
-Result<ServingMember> ready_member(const machine::Layout& layout, const nlohmann::json& first_seen,
+Result<ServingMember> ready_member(const machine::Layout& layout, const ClusterStatus& first_seen,
                                    bool leads) {
-    const nlohmann::json status = after_a_stall(layout, first_seen);
-    const nlohmann::json* found = nullptr;
-    for (const nlohmann::json& member : status["members"])
-        if (serves_quorate(member) && (found == nullptr || (leads && member["leader"] == true)))
+    const ClusterStatus status = after_a_stall(layout, first_seen);
+    const MemberReport* found = nullptr;
+    for (const MemberReport& member : status.members)
+        if (serves_quorate(member) && (found == nullptr || (leads && member.leader)))
             found = &member;
-    if (found == nullptr) return refused("no member is serving; see quorate status", layout.root());
-    const std::string url = text_in(*found, "client_url");
+    if (found == nullptr || !status.lineage || !status.epoch)
+        return refused("no member is serving; see quorate status", layout.root());
+    const std::string& url = found->client_url;
     const fs::path keys = is_pod(layout) ? fs::path(pod_pki_dir) : layout.pki();
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://"))
@@ -65,17 +65,15 @@ Result<ServingMember> ready_member(const machine::Layout& layout, const nlohmann
     auto client = etcd::Client::create({url, ""}, tls);
     if (!client) return tl::unexpected(client.error());
     const ClusterId timeline = (*client)->status(stall_max).cluster_id;
-    return ServingMember{
-        {Lineage{text_in(status, "lineage")}, Epoch{status["epoch"].get<std::uint64_t>()},
-         text_in(*found, "name"), text_in(*found, "etcd_version"), timeline,
-         is_pod(layout) ? text_in(status, "home") : cluster_name(layout)},
-        std::move(*client),
-        {},
-        keys / pki::signing_key_file,
-        etcd::ClientPort{url, tls}};
+    return ServingMember{{*status.lineage, *status.epoch, found->name, found->etcd_version,
+                          timeline, is_pod(layout) ? status.home : cluster_name(layout)},
+                         std::move(*client),
+                         {},
+                         keys / pki::signing_key_file,
+                         etcd::ClientPort{url, tls}};
 }
 
-constexpr Span patience = seconds(30);
+constexpr Span member_patience = seconds(30);
 
 Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
     if (present(keys / "client.crt")) return keys;
@@ -94,7 +92,7 @@ Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
 
 // The name that the cluster knows this member by; its id when it has none.
 std::string name_of(etcd::Client& client, MemberId id) {
-    const auto answer = client.members(Freshness::linearizable, patience);
+    const auto answer = client.members(Freshness::linearizable, member_patience);
     if (const auto* list = std::get_if<MemberList>(&answer))
         for (const ListedMember& member : list->members)
             if (member.id == id && !member.name.empty()) return member.name;
@@ -161,11 +159,11 @@ Result<revisions::Protection> protection_of(const ServingMember& member,
     return protection;
 }
 
-Result<ServingMember> serving_member(const machine::Layout& layout, const nlohmann::json& status) {
+Result<ServingMember> serving_member(const machine::Layout& layout, const ClusterStatus& status) {
     return ready_member(layout, status, false);
 }
 
-Result<ServingMember> leading_member(const machine::Layout& layout, const nlohmann::json& status) {
+Result<ServingMember> leading_member(const machine::Layout& layout, const ClusterStatus& status) {
     return ready_member(layout, status, true);
 }
 
@@ -182,7 +180,7 @@ Result<ServingMember> member_at(const std::string& url, const fs::path& keys,
     }
     auto client = etcd::Client::create({url, ""}, tls);
     if (!client) return tl::unexpected(client.error());
-    const MemberStatus status = (*client)->status(patience);
+    const MemberStatus status = (*client)->status(member_patience);
     if (!status.answers) return unavailable("does not answer", url);
     return ServingMember{
         {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},

@@ -3,7 +3,6 @@
 
 #include <filesystem>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +13,7 @@
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/v2_keys.hpp"
 #include "adapters/places/machine/layout.hpp"
+#include "adapters/status/merge.hpp"
 #include "core/rules/losses.hpp"
 
 namespace quorate::cli {
@@ -42,9 +42,11 @@ Result<revisions::Protection> protection_of(const ServingMember& member,
 // `status`: of the cluster; it is fetched again for up to 10 s if a stalled disk is all that keeps
 // a member from being ready. Refused: no member serves.
 // The first one that is ready.
-Result<ServingMember> serving_member(const machine::Layout& layout, const nlohmann::json& status);
+Result<ServingMember> serving_member(const machine::Layout& layout,
+                                     const agent::ClusterStatus& status);
 // The leader, for one that writes much; a follower while there is none.
-Result<ServingMember> leading_member(const machine::Layout& layout, const nlohmann::json& status);
+Result<ServingMember> leading_member(const machine::Layout& layout,
+                                     const agent::ClusterStatus& status);
 
 // Any etcd by its address, such as the client service of a release in Kubernetes. `keys`: a
 // directory with ca.crt and either client.crt and client.key, or ca.key, which then signs such a

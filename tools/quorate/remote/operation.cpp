@@ -6,7 +6,7 @@
 
 #include "adapters/base/random.hpp"
 #include "adapters/config/settings.hpp"
-#include "adapters/status/operation_json.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -19,18 +19,13 @@ using agent::OperationReport;
 // Longer than an agent tries to write a request to the record, and than a restart of all agents.
 constexpr Span handover_patience = seconds(60);
 
-std::optional<OperationReport> report_in(const nlohmann::json& status) {
-    return agent::operation_in(status["operation"]);
-}
-
 // The agents that answer, those of serving members first.
-std::vector<Ordinal> agents_to_ask(const nlohmann::json& status) {
+std::vector<Ordinal> agents_to_ask(const ClusterStatus& status) {
     std::vector<Ordinal> agents;
     for (const bool ready : {true, false})
-        for (const nlohmann::json& member : status["members"])
-            if (member["agent_pid"].is_number() && member["ready"] == ready &&
-                member["phase"] != "stuck")
-                agents.push_back({member["ordinal"].get<std::uint32_t>()});
+        for (const MemberReport& member : status.members)
+            if (member.agent && member.ready == ready && member.phase != "stuck")
+                agents.push_back(member.ordinal);
     return agents;
 }
 
@@ -45,9 +40,9 @@ Result<void> hand_over(Target& target, const std::function<Result<std::string>(O
         if (!status && status.error().kind == FailureKind::refused)
             return tl::unexpected(status.error());
         if (!status) continue;
-        if (const auto report = report_in(*status); report && has_arrived(*report)) return {};
+        if (status->operation && has_arrived(*status->operation)) return {};
         const std::vector<Ordinal> agents = agents_to_ask(*status);
-        if (agents.empty() && (*status)["desired"] == 0 && attempts == 0)
+        if (agents.empty() && status->desired == 0U && attempts == 0)
             return refused("the cluster is paused, so no agent runs; resume it first", "");
         if (agents.empty()) continue;
         const auto refusal = ask(agents[attempts++ % agents.size()]);
@@ -79,14 +74,13 @@ class Watched {
   public:
     explicit Watched(OperationId id) : id_(id) {}
 
-    void see(const nlohmann::json& status) {
-        const auto report = report_in(status);
+    void see(const ClusterStatus& status) {
+        const auto& report = status.operation;
         if (!report || has_ended()) return;
-        const auto revision = status["operation"].value("record_revision", std::uint64_t{0});
-        if (revision < revision_) return;
+        if (status.operation_revision < revision_) return;
         if (report->operation.id == id_) {
             report_ = report;
-            revision_ = revision;
+            revision_ = status.operation_revision;
         } else if (report_) {
             is_replaced_ = true;
         }
@@ -104,17 +98,16 @@ class Watched {
   private:
     OperationId id_;
     std::optional<OperationReport> report_;
-    std::uint64_t revision_ = 0;
+    RecordRevision revision_;
     bool is_replaced_ = false;
 };
 
-bool has_settled(const Operation& done, const nlohmann::json& status) {
+bool has_settled(const Operation& done, const ClusterStatus& status) {
     const auto* rollout = std::get_if<Rollout>(&done.what);
     if (rollout != nullptr && rollout->only) return true;
     // A later operation may keep the cluster busy.
-    const auto newest = report_in(status);
-    if (newest && newest->operation.id != done.id) return true;
-    return status["phase"] == "steady" || status["desired"] == 0;
+    if (status.operation && status.operation->operation.id != done.id) return true;
+    return status.phase == agent::Phase::steady || status.desired == 0U;
 }
 
 }  // namespace
@@ -143,7 +136,7 @@ Exit watch_operation(Target& target, OperationId id, Span timeout) {
     const LastWords words("stopped watching; " + how_to_go_on(target));
     Watched watched(id);
     Progress progress(std::cout);
-    Result<nlohmann::json> status = unavailable("no agent answers", "");
+    Result<ClusterStatus> status = unavailable("no agent answers", "");
     Polling polling(target, timeout);
     while (polling.next()) {
         status = target.status();
@@ -164,7 +157,7 @@ Exit watch_operation(Target& target, OperationId id, Span timeout) {
                                           target.command("explain"));
         progress.show_step(*watched.report());
         if (watched.has_ended() && has_settled(operation, *status)) return Exit::ok;
-        progress.show_problems(target, *status);
+        progress.show_problems(*status);
     }
     if (polling.cluster_has_stopped())
         return fail(Exit::unreachable,
@@ -173,18 +166,18 @@ Exit watch_operation(Target& target, OperationId id, Span timeout) {
     const std::string after = " after " + agent::to_text(timeout) + "; ";
     const std::string title = watched.report() ? watched.report()->operation.title : "operation";
     const Exit exit =
-        fail(status && !(*status)["parked"].is_null() ? Exit::refused : Exit::timed_out,
+        fail(status && status->parked ? Exit::refused : Exit::timed_out,
              title + (watched.has_ended() ? ": done, but the cluster is not steady" + after +
                                                 "see " + target.command("status")
                                           : ": not finished" + after + how_to_go_on(target)));
-    if (status) print_problems(target, (*status)["problems"]);
+    if (status) print_problems(*status);
     return exit;
 }
 
 Result<std::optional<Operation>> last_operation(Target& target) {
-    const nlohmann::json status = QUORATE_TRY(target.status());
-    if (const auto report = report_in(status)) return std::optional(report->operation);
-    if (status["phase"] == "unknown")
+    const ClusterStatus status = QUORATE_TRY(target.status());
+    if (status.operation) return std::optional(status.operation->operation);
+    if (status.phase == agent::Phase::unknown)
         return unavailable("no agent answers; see " + target.command("status"), "");
     return std::optional<Operation>();
 }

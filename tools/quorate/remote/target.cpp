@@ -5,7 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
-#include "adapters/status/operation_json.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
@@ -105,8 +105,8 @@ Result<std::string> Target::cancel(Ordinal agent, OperationId operation) const {
     return api::Client(home_->socket(agent)).cancel_operation(operation, request_deadline);
 }
 
-nlohmann::json Target::picture() const {
-    nlohmann::json seen =
+kubectl::Picture Target::picture() const {
+    kubectl::Picture seen =
         picture_of(cluster_->statefulset(),
                    cluster_->exec_everywhere({"quorate", "status", "--own"}), cluster_->spoken());
     add_causes(*cluster_, seen);
@@ -114,10 +114,10 @@ nlohmann::json Target::picture() const {
     return seen;
 }
 
-Result<nlohmann::json> Target::status() {
+Result<ClusterStatus> Target::status() {
     if (home_) return cluster_status(*home_);
     if (auto read = cluster_->refresh(); !read) return tl::unexpected(read.error());
-    return picture()["status"];
+    return picture().status;
 }
 
 std::string Target::command(const std::string& verb, const std::string& flags) const {

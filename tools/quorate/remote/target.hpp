@@ -3,6 +3,8 @@
 #pragma once
 
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/kubernetes/picture.hpp"
+#include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -39,14 +41,14 @@ class Target {
     using Here = std::function<Result<std::string>(const machine::Layout&, Ordinal)>;
     std::vector<Reply> ask(const kubectl::Words& in_pod, const Here& here) const;
 
-    // Hands a request (adapters/status/operation_json.hpp) or a cancellation to one agent. Returns
+    // Hands a request (adapters/status/status_json.hpp) or a cancellation to one agent. Returns
     // its refusal; empty: the record has it.
     Result<std::string> request(Ordinal agent, const std::string& operation) const;
     Result<std::string> cancel(Ordinal agent, OperationId operation) const;
 
     // The merged status (merge.hpp) as it is now, also of pods that were created since `find`.
-    Result<nlohmann::json> status();
-    nlohmann::json picture() const;  // only through kubectl: kubectl/picture.hpp
+    Result<ClusterStatus> status();
+    kubectl::Picture picture() const;  // only through kubectl
 
     // A command for this cluster that works as it is printed. `flags` begins with a space.
     std::string command(const std::string& verb, const std::string& flags = "") const;

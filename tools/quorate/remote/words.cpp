@@ -23,15 +23,16 @@ bool starts_word(const std::string& text, std::size_t at) {
 }
 
 // Verbs that this program has too, longest first.
-constexpr std::array<std::string_view, 9> verbs = {"certificates rotate",
-                                                   "certificates list",
-                                                   "recover plan",
-                                                   "recover apply",
-                                                   "journal export",
-                                                   "status",
-                                                   "explain",
-                                                   "members",
-                                                   "replay"};
+constexpr std::array<std::string_view, 10> verbs = {"certificates rotate",
+                                                    "certificates list",
+                                                    "recover plan",
+                                                    "recover apply",
+                                                    "journal export",
+                                                    "status",
+                                                    "abort",
+                                                    "explain",
+                                                    "members",
+                                                    "replay"};
 
 // "quorate scale 3" at `at`: where it ends, and the number.
 std::optional<std::pair<std::size_t, std::string>> scale_at(const std::string& text,

@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "adapters/base/full_disk.hpp"
-#include "adapters/base/json_field.hpp"
-#include "tools/quorate/merge.hpp"
+#include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/remote/upload.hpp"
@@ -37,18 +36,15 @@ struct SeedCandidate {
 };
 
 // The best first: its database shows whether today's data has authentication.
-std::vector<SeedCandidate> seed_candidates(const nlohmann::json& status) {
+std::vector<SeedCandidate> seed_candidates(const ClusterStatus& status) {
     std::vector<SeedCandidate> found;
-    for (const nlohmann::json& member : field(status, "/members")) {
-        const std::int64_t ordinal = number_field(member, "/ordinal");
-        if (!field(member, "/agent_pid").is_number() || text_field(member, "/phase") == "stuck" ||
-            ordinal >= number_field(status, "/desired"))
+    for (const MemberReport& member : status.members) {
+        if (!member.agent || member.phase == "stuck" || member.ordinal.value >= status.desired)
             continue;
-        const auto quota = static_cast<std::uint64_t>(number_field(member, "/quota_bytes"));
-        found.push_back(
-            {{Ordinal{static_cast<std::uint32_t>(ordinal)}, Bytes{quota == 0 ? UINT64_MAX : quota}},
-             field(member, "/ready") == true,
-             Revision{number_field(member, "/revision")}});
+        const Bytes quota = member.agent->quota;
+        found.push_back({{member.ordinal, quota == Bytes{} ? Bytes{UINT64_MAX} : quota},
+                         member.ready,
+                         member.revision});
     }
     std::ranges::stable_sort(found, std::greater(), [](const SeedCandidate& one) {
         return std::tuple(one.serves, one.revision != Revision{});
@@ -81,14 +77,14 @@ Result<Ordinal> upload_to_seed(const Target& target, const std::vector<SeedCandi
 }  // namespace
 
 Result<bool> has_quorum(Target& target) {
-    const nlohmann::json status = QUORATE_TRY(target.status());
-    return std::ranges::any_of(field(status, "/members"), serves_clients);
+    const ClusterStatus status = QUORATE_TRY(target.status());
+    return std::ranges::any_of(status.members, agent::serves_clients);
 }
 
 std::optional<Exit> watch_or_refuse(Target& target, const std::string& token, Span timeout) {
     const auto status = target.status();
     if (!status) return target.print_failure(status.error());
-    if (field(*status, "/desired") == 0)
+    if (status->desired == 0U)
         return fail(Exit::refused,
                     "the cluster is paused, and its agents carry out a restore; resume it first. "
                     "It serves its current data until the restore stops it");

@@ -58,11 +58,8 @@ Result<void> check_backup_home(const machine::Layout& layout, const BackupChange
 
 // A machine was lost, and a script sets up the new one as it did the old one.
 Result<void> check_not_empty_beside(const machine::Layout& layout, const BackupPlan& plan) {
-    const nlohmann::json status = cluster_status(layout);
-    const auto has_data = [](const nlohmann::json& member) {
-        return number_field(member, "/revision") > 1;
-    };
-    if (std::ranges::any_of(status["members"], has_data)) return {};
+    const auto has_data = [](const MemberReport& member) { return member.revision > Revision{1}; };
+    if (std::ranges::any_of(cluster_status(layout).members, has_data)) return {};
     const ScopedVariables variables = with_variables_of(plan);
     return check_new_cluster_beside(plan.settings.store,
                                     "to restore it, run quorate restore plan " +

@@ -2,12 +2,10 @@
 
 #include <chrono>
 #include <iostream>
-#include <nlohmann/json.hpp>
 #include <thread>
 
 #include "core/findings.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/merge.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/setup.hpp"
 #include "tools/quorate/supervisor.hpp"
@@ -29,10 +27,10 @@ Span patience_of(const machine::Layout& layout) {
 void print_what_remains(const machine::Layout& layout) {
     std::vector<Ordinal> running;
     std::string causes;
-    for (const nlohmann::json& answer : ask_status(layout)) {
-        const Ordinal replica{answer["self"].value("ordinal", 0U)};
+    for (const AgentStatus& answer : ask_status(layout)) {
+        const Ordinal replica = answer.self.ordinal;
         running.push_back(replica);
-        if (disk_stalls(answer["self"]))
+        if (disk_stalls(answer.self))
             causes += "waiting: " + named({replica}) +
                       " cannot stop, because its disk is not responding; check the storage of " +
                       layout.replica(replica).string() + "\n";

@@ -22,7 +22,7 @@ struct ExplainArguments : TargetArguments {
 
     // The many small steps of a repair would push its cause out of sight.
     Decisions which() const { return last ? Decisions::all : Decisions::main; }
-    std::uint32_t count() const { return last.value_or(20); }
+    std::uint32_t count() const { return last.value_or(40); }
 };
 
 // Reads the journal files directly. This does not disturb the agent, reaches back further than its
@@ -122,7 +122,7 @@ void add_explain(const Verb& program, Reach reach) {
     const Verb verb =
         program.add_verb("explain", "shows what agents saw, decided and did, and why");
     verb.add_option("--last", arguments->last,
-                    "show this many decisions of all kinds, instead of the last 20 main ones")
+                    "show this many decisions of all kinds, instead of the last 40 main ones")
         .in_range(1, 100'000);
     verb.add_option("--event", arguments->event, "show only this event").excludes({"--last"});
     arguments->add_cluster(verb, reach);

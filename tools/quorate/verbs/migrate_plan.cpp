@@ -224,10 +224,10 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"token", token}};
 }
 
-std::string token_of(const MigrationSource& source, const Json& status) {
+std::string token_of(const MigrationSource& source, const ClusterStatus& status) {
     Sha256 hash;
-    for (const std::string& part :
-         {source.place, text_in(status, "lineage"), plain_text(status["epoch"])})
+    for (const std::string& part : {source.place, status.lineage.value_or(Lineage{}).value,
+                                    std::to_string(status.epoch.value_or(Epoch{}).value)})
         hash.add(part + "\n");
     return hex_of(hash.finish()).substr(0, 12);
 }
@@ -246,7 +246,7 @@ Exit plan_migration(const PlanArguments& arguments) {
                     "a migration into this cluster is running; see quorate migrate "
                     "status" +
                         in_dir(layout));
-    const Json status = cluster_status(layout);
+    const ClusterStatus status = cluster_status(layout);
     const auto member = serving_member(layout, status);
     if (!member) return fail(Exit::refused, member.error());
     if (auto empty = must_be_empty(layout, *member); !empty)

@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <iostream>
 
-#include "tools/quorate/merge.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/salvage.hpp"
@@ -43,22 +44,23 @@ Exit no_agent_did(const Target& target, const std::vector<Reply>& replies) {
 }
 
 // Data that was set aside may help when there is no survivor, or only a poor one.
-Json former_data_in(const Json& status) {
+Json former_data_in(const MemberReports& members) {
     Json former = Json::array();
-    for (const Json& member : status["members"])
-        if (member.contains("set_aside"))
-            former.push_back({{"name", member["name"]}, {"set_aside", member["set_aside"]}});
+    for (const MemberReport& member : members)
+        if (member.agent)
+            former.push_back(
+                {{"name", member.name}, {"set_aside", json_of(member.agent->set_aside)}});
     return former;
 }
 
 // The record knows a volume that its agent refuses to use only as one without a report.
-Json unusable_volumes(const Json& plan, const Json& status) {
+Json unusable_volumes(const Json& plan, const ClusterStatus& status) {
     Json found = Json::array();
     for (const Json& replica : plan["silent"])
-        for (const Json& problem : status["problems"])
-            if (problem["replica"] == replica &&
-                (problem["topic"] == "unusable" || problem["topic"] == "parked")) {
-                found.push_back({{"ordinal", replica}, {"why", problem["what"]}});
+        for (const Finding& problem : status.problems)
+            if (problem.replica && replica == problem.replica->value &&
+                (problem.topic == Topic::unusable || problem.topic == Topic::parked)) {
+                found.push_back({{"ordinal", replica}, {"why", problem.what}});
                 break;
             }
     return found;
@@ -74,26 +76,26 @@ Exit plan(const RecoverArguments& arguments) {
                     [](const machine::Layout& layout, Ordinal replica) {
                         return api::Client(layout.socket(replica)).recover_plan(ask_deadline);
                     });
-    const auto status = target->status();
-    const Json former = status ? former_data_in(*status) : Json::array();
+    const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const Reply& one : replies) {
         Json plan = json_in(one.said.value_or(""));
         if (!plan.contains("survivors")) continue;
         // An agent that is cut off makes a plan although the other members serve.
-        if (status)
-            for (const Json& member : (*status)["members"])
-                if (serves_clients(member))
-                    return fail(Exit::refused, text_in(member, "name") +
-                                                   " is serving, so quorum is not lost; see " +
-                                                   target->command("status"));
-        plan["set_aside"] = former;
-        plan["unusable"] = status ? unusable_volumes(plan, *status) : Json::array();
+        for (const MemberReport& member : status.members)
+            if (serves_clients(member))
+                return fail(Exit::refused, member.name +
+                                               " is serving, so quorum is not lost; see " +
+                                               target->command("status"));
+        plan["set_aside"] = former_data_in(status.members);
+        plan["unusable"] = unusable_volumes(plan, status);
         if (printed(arguments, plan)) return Exit::ok;
         if (plan["may_lose"] == true && !plan["unusable"].empty())
             std::cout << "A volume that is left out may hold later writes than any survivor. To "
                          "compare them:\n  "
                       << target->command("recover plan", " --salvage") << "\n\n";
-        std::cout << render_recovery(plan, target->command("recover apply")) << std::flush;
+        std::cout << render_recovery(plan, render_set_aside(status.members),
+                                     target->command("recover apply"))
+                  << std::flush;
         return Exit::ok;
     }
     if (any_answered(replies)) return fail(Exit::failed, "the agent's plan cannot be read");
@@ -104,7 +106,7 @@ Exit plan(const RecoverArguments& arguments) {
                     "no replica has reported a usable volume; to see what can be salvaged from "
                     "all pods, run kubectl quorate recover plan");
     }
-    std::cout << render_set_aside(former) << std::flush;
+    std::cout << render_set_aside(status.members) << std::flush;
     return no_agent_did(*target, replies);
 }
 

@@ -68,7 +68,7 @@ Exit plan(RestoreArguments arguments) {
     const auto source = source_for(layout, arguments.source);
     if (!source) return fail(Exit::usage, source.error());
     arguments.source = *source;
-    const Json status = cluster_status(layout);
+    const ClusterStatus status = cluster_status(layout);
     const auto member = serving_member(layout, status);
     arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
     arguments.source.workplace = layout.root();
@@ -94,7 +94,7 @@ Exit plan(RestoreArguments arguments) {
     const agent::Seed seed{{layout.replica(Ordinal{0})}, source->quota, source->tls};
     if (auto fits = agent::check_size(seed, scratch / "snapshot.db"); !fits)
         return unusable(fits.error());
-    if (member) preview->takes = expected_time(*preview, status["desired"].get<std::uint32_t>());
+    if (member) preview->takes = expected_time(*preview, status.desired.value_or(1));
     RestorePlan& plan = preview->plan;
     Target target(layout);
     plan.without_quorum = !member && has_quorum(target) == false;

@@ -7,9 +7,9 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/former_data.hpp"
+#include "adapters/status/merge.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/merge.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -140,8 +140,7 @@ tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& 
 }
 
 bool quorum_serves(const machine::Layout& layout) {
-    const Json status = cluster_status(layout);
-    return std::any_of(status["members"].begin(), status["members"].end(), serves_quorate);
+    return std::ranges::any_of(cluster_status(layout).members, agent::serves_quorate);
 }
 
 Exit purge_kept(const SetAsideArguments& arguments) {

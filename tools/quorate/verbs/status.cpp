@@ -3,10 +3,11 @@
 #include <iostream>
 
 #include "adapters/places/machine/desired.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/json_text.hpp"
-#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/target.hpp"
 
@@ -22,28 +23,29 @@ struct StatusArguments : TargetArguments {
 constexpr Span own_deadline = seconds(10);
 
 // Prints the answers of the agents here without merging them, as a list of objects
-// (adapters/status/status.hpp). kubectl quorate collects them from several pods and merges them.
+// (adapters/status/agent_status.hpp). kubectl quorate collects them from several pods and merges
+// them.
 Exit own(const machine::Layout& layout) {
-    const std::vector<nlohmann::json> answers = ask_status(layout, own_deadline);
+    const std::vector<AgentStatus> answers = ask_status(layout, own_deadline);
     if (answers.empty())
         return fail(Exit::unreachable,
                     layout.root().string() +
                         ": no agent answers; the agents may be busy or still starting");
-    std::cout << json_line(answers) << std::endl;
+    std::cout << statuses_text(answers) << std::endl;
     return Exit::ok;
 }
 
 Exit status_of_pods(const Target& target, const StatusArguments& arguments) {
-    const nlohmann::json picture = target.picture();
-    if (!printed(arguments, picture)) {
+    const kubectl::Picture picture = target.picture();
+    if (!printed(arguments, json_of(picture))) {
         const auto width =
             arguments.output == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
         std::cout << render_replicas(picture, width, std::time(nullptr))
                   << render_verdict(picture, target.cluster()->spoken()) << std::flush;
     }
-    for (const nlohmann::json& pod : picture["pods"])
-        if (pod["answers"] == true) return Exit::ok;
-    return picture["pods"].empty() ? Exit::ok : Exit::unreachable;  // a paused cluster has no pods
+    for (const kubectl::PodReport& pod : picture.pods)
+        if (pod.silent_because.empty()) return Exit::ok;
+    return picture.pods.empty() ? Exit::ok : Exit::unreachable;  // a paused cluster has no pods
 }
 
 Exit status(const StatusArguments& arguments) {
@@ -52,11 +54,12 @@ Exit status(const StatusArguments& arguments) {
     if (target->cluster()) return status_of_pods(*target, arguments);
     const machine::Layout& layout = *target->home();
     if (arguments.own) return own(layout);
-    nlohmann::json status = cluster_status(layout);
+    const ClusterStatus status = cluster_status(layout);
     const auto migration = unfinished_migration(layout);
     if (arguments.output == "json") {
-        status["migration"] = json_of(migration);
-        std::cout << json_lines(status) << std::endl;
+        nlohmann::json json = json_of(status);
+        json["migration"] = json_of(migration);
+        std::cout << json_lines(json) << std::endl;
         return Exit::ok;
     }
     std::cout << render_status(status, Colour::none) << render(migration);

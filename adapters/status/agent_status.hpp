@@ -1,0 +1,175 @@
+// What one agent reports: `self` is first-hand, and `view` is how it sees the rest of its cluster.
+// status.hpp makes it, status_json.hpp carries it to a command, and merge.hpp combines the reports
+// of all agents. docs/reference/status.md describes the fields.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/status/backup_report.hpp"
+#include "adapters/status/control_plane_report.hpp"
+#include "adapters/status/operation_report.hpp"
+#include "core/findings.hpp"
+#include "core/parked.hpp"
+
+namespace quorate::agent {
+
+enum class Phase : std::uint8_t {
+    unknown,    // no agent answers, and nothing else tells
+    following,  // only in the view of one agent: another has the lease, or none has
+    forming,
+    steady,
+    growing,
+    shrinking,
+    repairing,
+    degraded,
+    quorum_lost,
+    rebuilding,
+    restoring,
+    restarting,
+    rolling_out,  // Kubernetes has pods to replace
+    parked,
+    paused,
+};
+
+enum class Role : std::uint8_t { none, learner, voter };
+
+// How reliably something is known (core/facts/strength.hpp).
+struct EvidenceReport {
+    std::string strength = {};
+    std::optional<std::int64_t> age_ms = {};
+};
+struct AllEvidence {
+    EvidenceReport members = {};
+    EvidenceReport content = {};
+    EvidenceReport volume = {};
+    EvidenceReport record = {};
+};
+
+// Data that was set aside on a volume.
+struct KeptFolder {
+    std::string folder = {};
+    std::string why = {};
+    Instant at = {};
+    Bytes bytes = {};
+    std::optional<Epoch> epoch = {};
+};
+struct DeletedFolder {
+    std::string folder = {};
+    std::string because = {};
+};
+struct SetAsideReport {
+    std::vector<KeptFolder> kept = {};  // newest first
+    std::vector<DeletedFolder> deleted = {};
+};
+
+// What only a replica's own agent knows.
+struct AgentReport {
+    std::int32_t pid = 0;
+    std::optional<std::int32_t> etcd_pid = {};
+    Bytes quota = {};           // 0: no limit
+    bool awaits_peers = false;  // core/rules/readiness.hpp
+    AllEvidence evidence = {};
+    std::optional<ControlPlaneReport> control_plane = {};
+    std::optional<std::string> etcd_exit = {};  // how etcd last ended, while it does not stay up
+    std::uint32_t etcd_failures = 0;
+    std::vector<std::string> etcd_trusts = {};    // fingerprints of CAs
+    std::optional<std::string> certificate = {};  // a warning
+    std::vector<Finding> problems = {};           // known from outside the core
+    // Without TLS, the authentication of etcd 3.6 denies the agent even the member's status. Then
+    // the member is not ready, but serves clients that log in.
+    bool denies_agent = false;
+    bool disk_stalls = false;         // a test write to etcd's disk has not ended in time
+    std::string stop_waits_for = {};  // "replica 2 to serve"; empty: no stop is deferred
+    std::string refusal = {};         // of the last request that this agent was given
+    SetAsideReport set_aside = {};
+};
+
+struct MemberReport {
+    Ordinal ordinal = {};
+    std::string name = {};
+    MemberId member_id = {};
+    Role role = Role::none;
+    bool leader = false;
+    std::string phase = {};  // of the replica by its own agent, otherwise of its member
+    bool ready = false;
+    bool resolves = true;
+    std::string client_url = {};
+    std::string peer_url = {};
+    Revision revision = {};
+    Term raft_term = {};
+    LogIndex raft_index = {};  // 0: etcd does not answer
+    Bytes db_size = {};
+    std::string etcd_version = {};
+    bool serves_without_agent = false;  // other agents can read through it
+    std::optional<AgentReport> agent = {};
+};
+
+using MemberReports = std::vector<MemberReport>;
+
+// A member that another program has added: its peer URLs belong to no replica.
+struct OtherMember {
+    MemberId member_id = {};
+    std::string name = {};
+    Role role = Role::none;
+    std::vector<std::string> peer_urls = {};
+};
+
+struct ParkedReport {
+    ParkedBy cause = ParkedBy::replica;
+    std::optional<Ordinal> replica = {};  // absent: the whole cluster
+    std::string reason = {};
+    std::string next_step = {};
+    std::vector<std::string> command = {};  // that the next step names; empty: none
+};
+
+struct LastDecision {
+    Ordinal replica = {};
+    EventSeq event = {};
+    Instant at = {};
+    std::vector<std::string> rules = {};
+    std::string reason = {};
+};
+
+struct ClusterView {
+    EventSeq event = {};
+    std::optional<Lineage> lineage = {};  // absent, as the next two: there is no record
+    std::optional<Epoch> epoch = {};
+    std::optional<RecordStage> stage = {};
+    std::string home = {};
+    RecordRevision record_revision = {};
+    std::optional<std::uint32_t> desired = {};
+    std::optional<Ordinal> authority = {};
+    Phase phase = Phase::unknown;
+    bool quorum_lost = false;
+    ChangePhase repair = ChangePhase::idle;
+    std::optional<ParkedReport> parked = {};
+    Diagnosis diagnosis = {};
+    std::optional<LastDecision> last_decision = {};
+    std::optional<OperationReport> operation = {};
+    std::uint32_t voters = 0;
+    std::uint32_t learners = 0;
+    std::vector<MemberReport> members = {};
+    std::vector<OtherMember> other_members = {};
+};
+
+struct AgentStatus {
+    MemberReport self = {};  // its `agent` is always present
+    BackupReport backup = {};
+    ClusterView view = {};
+};
+
+// Its etcd serves, and its authentication accepts the agents and the commands.
+inline bool serves_quorate(const MemberReport& member) {
+    return member.ready || member.serves_without_agent;
+}
+inline bool serves_clients(const MemberReport& member) {
+    return serves_quorate(member) || (member.agent && member.agent->denies_agent);
+}
+inline bool disk_stalls(const MemberReport& member) {
+    return member.agent && member.agent->disk_stalls;
+}
+
+}  // namespace quorate::agent

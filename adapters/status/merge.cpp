@@ -1,0 +1,298 @@
+#include "adapters/status/merge.hpp"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "core/rules/quorum.hpp"
+
+namespace quorate::agent {
+namespace {
+
+using Answers = std::vector<AgentStatus>;
+
+// The view to take values from that cannot be merged: that of a member that serves, then one that
+// has a quorum in sight, then the one with the newest record, then that of the lowest ordinal.
+const ClusterView& best_view(const Answers& answers) {
+    const auto rank = [](const AgentStatus& answer) {
+        return std::tuple(answer.self.ready, !answer.view.quorum_lost, answer.view.record_revision);
+    };
+    return std::ranges::max_element(answers, {}, rank)->view;
+}
+
+MemberReports members_of(const ClusterView& view, const Answers& answers) {
+    std::map<Ordinal, MemberReport> members;
+    for (MemberReport member : view.members) {
+        // Only a replica's own agent can say that it is ready.
+        member.serves_without_agent = std::exchange(member.ready, false);
+        members[member.ordinal] = member;
+    }
+    for (const AgentStatus& answer : answers) {
+        MemberReport self = answer.self;
+        if (const auto seen = members.find(self.ordinal); seen != members.end()) {
+            // The role comes from the view: an agent's own member list may be older.
+            self.role = seen->second.role;
+            if (self.member_id == MemberId{}) self.member_id = seen->second.member_id;
+        }
+        members[self.ordinal] = self;
+    }
+    // An agent can answer here although the other replicas cannot resolve its name.
+    for (const AgentStatus& answer : answers)
+        for (const MemberReport& seen : answer.view.members)
+            if (!seen.resolves && members.contains(seen.ordinal))
+                members[seen.ordinal].resolves = false;
+    // There is one leader: the best view's, if it names one.
+    const auto leader = std::ranges::find(view.members, true, &MemberReport::leader);
+    MemberReports list;
+    for (auto& [ordinal, member] : members) {
+        if (leader != view.members.end()) member.leader = member.member_id == leader->member_id;
+        list.push_back(std::move(member));
+    }
+    return list;
+}
+
+// What parks a whole cluster that serves comes before what parks one replica. A lost quorum comes
+// last: a replica that starts again may restore it, while a rebuild may lose something.
+int urgency(const ClusterView& view) {
+    if (view.parked->replica) return 1;
+    return view.quorum_lost && view.parked->cause != ParkedBy::operation ? 0 : 2;
+}
+
+std::optional<ParkedReport> first_parked(const Answers& answers, bool ignores_lost_quorum) {
+    const ClusterView* first = nullptr;
+    for (const AgentStatus& answer : answers) {
+        const ClusterView& view = answer.view;
+        if (!view.parked || (ignores_lost_quorum && urgency(view) == 0)) continue;
+        if (first == nullptr || urgency(*first) < urgency(view)) first = &view;
+    }
+    return first == nullptr ? std::nullopt : first->parked;
+}
+
+bool is_outage(const Finding& one) {
+    return one.topic == Topic::outage || one.topic == Topic::quorum;
+}
+
+void insert_by_topic(std::vector<Finding>& findings, const Finding& one) {
+    const auto is_later = [&](const Finding& other) { return other.topic > one.topic; };
+    findings.insert(std::ranges::find_if(findings, is_later), one);
+}
+
+std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
+                                   const Answers& answers, bool serving) {
+    std::vector<Ordinal> expected;
+    for (std::uint32_t i = 0; i < desired; ++i)
+        expected.push_back({i});
+    for (const Ordinal agent : known.agents)
+        if (agent.value >= desired) expected.push_back(agent);
+    std::vector<Diagnosis> all;
+    for (const AgentStatus& answer : answers)
+        all.emplace_back(answer.view.diagnosis).self = answer.self.ordinal;
+    std::vector<Finding> findings = findings_of(all, expected, serving);
+    // The causes that an agent knows from outside its core replace the symptoms of its replica.
+    for (const AgentStatus& answer : answers) {
+        const std::vector<Finding>& causes = answer.self.agent->problems;
+        if (causes.empty()) continue;
+        std::erase_if(findings, [&](const Finding& one) {
+            return one.replica == answer.self.ordinal &&
+                   (one.topic == Topic::replica || one.topic == Topic::member);
+        });
+        for (const Finding& cause : causes)
+            insert_by_topic(findings, cause);
+    }
+    return findings;
+}
+
+// Reads need no disk, so an idle cluster goes on serving them after it has lost the ability to
+// write. Nothing but the disks themselves shows that.
+void add_blocked_writes(std::vector<Finding>& findings, const MemberReports& members) {
+    std::size_t voters = 0;
+    std::size_t writing = 0;
+    std::vector<Ordinal> stalled;
+    for (const MemberReport& member : members) {
+        if (member.role != Role::voter) continue;
+        ++voters;
+        if (disk_stalls(member))
+            stalled.push_back(member.ordinal);
+        else if (serves_clients(member) || member.raft_index != LogIndex{})
+            ++writing;
+    }
+    if (stalled.empty() || writing >= quorate::quorum(voters) ||
+        std::ranges::any_of(findings, is_outage))
+        return;
+    insert_by_topic(findings,
+                    {Topic::outage,
+                     {},
+                     {},
+                     "writes cannot complete: " + std::to_string(writing) + " of " +
+                         std::to_string(voters) + " voters can write to disk, and a quorum needs " +
+                         std::to_string(quorate::quorum(voters)),
+                     "keeps all data and waits for the disks",
+                     "check the storage of " + named(stalled)});
+}
+
+// A single agent offers a rebuild, or a restore, without knowing what the other volumes hold.
+void reconsider_rebuild(std::optional<ParkedReport>& parked, const std::vector<Finding>& findings) {
+    if (!parked || parked->replica) return;
+    const std::vector<std::string> recover{"quorate", "recover", "plan"};
+    const bool offers = parked->command == recover;
+    for (const Finding& one : findings)
+        if (is_outage(one) && (offers || one.command == recover))
+            parked = {parked->cause, {}, one.what, next_step_of(one, {}), one.command};
+}
+
+bool any_says(const Answers& answers, Phase phase) {
+    return std::ranges::any_of(answers,
+                               [&](const AgentStatus& one) { return one.view.phase == phase; });
+}
+
+// The desired replicas, and no others, are voters. Each serves, as its own agent reports, none is
+// about to stop, and no surplus agent still runs.
+bool is_steady(const Known& known, const ClusterStatus& status, const ClusterView& view,
+               const Answers& answers) {
+    const std::uint32_t desired = status.desired.value_or(0);
+    const auto is_surplus = [&](Ordinal agent) { return agent.value >= desired; };
+    const auto is_busy = [](const AgentStatus& one) {
+        return one.view.repair != ChangePhase::idle;
+    };
+    const auto is_settled = [&](const MemberReport& member) {
+        return member.role == Role::voter && member.ready && !is_surplus(member.ordinal) &&
+               member.agent && member.agent->stop_waits_for.empty();
+    };
+    return std::ranges::none_of(known.agents, is_surplus) && view.learners == 0 &&
+           view.voters == desired && std::ranges::none_of(answers, is_busy) &&
+           status.members.size() == desired && std::ranges::all_of(status.members, is_settled);
+}
+
+std::optional<Phase> phase_of_operation(const ClusterStatus& status) {
+    const OperationReport* running = running_operation(status);
+    if (running == nullptr) return std::nullopt;
+    return is_restore(running->operation) ? Phase::restoring : Phase::restarting;
+}
+
+Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterView& view,
+               const Answers& answers) {
+    const bool serving = std::ranges::any_of(status.members, serves_clients);
+    const std::optional<Phase> operating = phase_of_operation(status);
+    // A restore is the way out of most reasons to park.
+    if (operating == Phase::restoring)
+        return status.parked && status.parked->cause == ParkedBy::operation ? Phase::parked
+                                                                            : Phase::restoring;
+    if (status.parked && !(status.parked->replica && serving)) return Phase::parked;
+    if (operating) return *operating;
+    if (status.parked) return Phase::degraded;
+    if (status.desired.value_or(0) == 0) return Phase::paused;
+    if (any_says(answers, Phase::rebuilding)) return Phase::rebuilding;
+    if (view.quorum_lost && !serving) return Phase::quorum_lost;
+    if (view.stage != RecordStage::formed) return Phase::forming;
+    for (const Phase work : {Phase::repairing, Phase::growing, Phase::shrinking})
+        if (any_says(answers, work)) return work;
+    return is_steady(known, status, view, answers) ? Phase::steady : Phase::degraded;
+}
+
+// Takes the operation from the newest record. The file counts only while no agent has read it.
+void add_operation(ClusterStatus& status, const Known& known, const Answers& answers) {
+    const auto rank = [](const AgentStatus& one) {
+        return std::pair(one.view.record_revision, one.self.ready);
+    };
+    if (const auto newest = std::ranges::max_element(answers, {}, rank); newest != answers.end()) {
+        status.operation = newest->view.operation;
+        status.operation_revision = newest->view.record_revision;
+    }
+    if (!known.record || known.record->revision <= status.operation_revision) return;
+    Facts facts;
+    facts.record = known.record;
+    facts.desired.emplace().replicas = known.desired.value_or(0);
+    status.operation = operation_report(facts);
+    status.operation_revision = known.record->revision;
+    // The record alone does not show which replicas serve.
+    if (status.operation && known.desired > 0U) status.operation->waits_for.clear();
+}
+
+// The status when no agent answers.
+ClusterStatus status_of_files(const Known& known, ClusterStatus status) {
+    if (const auto& record = known.record) {
+        status.lineage = record->lineage;
+        status.epoch = record->epoch;
+        status.record_revision = record->revision;
+        status.home = record->home;
+    }
+    status.phase = phase_of_operation(status).value_or(known.desired == 0U ? Phase::paused
+                                                       : known.record      ? Phase::degraded
+                                                                           : Phase::forming);
+    status.problems = findings_from(known, known.desired.value_or(0), {}, false);
+    return status;
+}
+
+std::optional<LastDecision> last_decision(const Answers& answers) {
+    std::optional<LastDecision> last;
+    for (const AgentStatus& answer : answers)
+        if (const auto& own = answer.view.last_decision; own && (!last || last->at < own->at))
+            last = own;
+    return last;
+}
+
+// Takes the report of the agent that runs the backup. While none does, any knows the settings.
+void add_backup(ClusterStatus& status, const Answers& answers) {
+    for (const AgentStatus& answer : answers) {
+        const BackupReport& own = answer.backup;
+        // An agent that has lost its quorum may still believe that its member leads.
+        const bool is_better = !status.backup_replica || (own.running && answer.self.ready);
+        if (!is_better || !(own.running || own.problem || !status.backup.known)) continue;
+        status.backup = own;
+        status.backup_replica = own.running ? std::optional(answer.self.ordinal) : std::nullopt;
+    }
+    // It comes first, because the step to take first comes last, and etcd matters more.
+    if (const auto problem = std::exchange(status.backup.problem, std::nullopt))
+        status.problems.insert(status.problems.begin(), *problem);
+}
+
+}  // namespace
+
+std::optional<Ordinal> lease_holder_in(const Answers& answers) {
+    const auto ordinal_of = [](const AgentStatus& one) { return one.self.ordinal; };
+    std::optional<Ordinal> seen;
+    for (const AgentStatus& answer : answers) {
+        const std::optional<Ordinal> holder = answer.view.authority;
+        if (holder == answer.self.ordinal) return holder;
+        if (holder && std::ranges::count(answers, *holder, ordinal_of) == 0) seen = holder;
+    }
+    return seen;
+}
+
+ClusterStatus merge(const Known& known, const Answers& answers) {
+    ClusterStatus status{.desired = known.desired, .authority = known.authority};
+    add_operation(status, known, answers);
+    if (answers.empty()) return status_of_files(known, std::move(status));
+    const ClusterView& view = best_view(answers);
+    status.lineage = view.lineage;
+    status.epoch = view.epoch;
+    status.record_revision = view.record_revision;
+    status.home = view.home;
+    // The file decides: an agent may not have read its last change yet.
+    if (!status.desired) status.desired = view.desired;
+    status.members = members_of(view, answers);
+    status.other_members = view.other_members;
+    status.last_decision = last_decision(answers);
+
+    // Members that serve overrule an agent that reaches none of them. A restore needs no quorum.
+    const bool serving = std::ranges::any_of(status.members, serves_clients);
+    const bool is_restoring = phase_of_operation(status) == Phase::restoring;
+    const auto has_lost_quorum = [](const AgentStatus& one) { return one.view.quorum_lost; };
+    status.quorum_lost = !serving && !is_restoring && std::ranges::any_of(answers, has_lost_quorum);
+    status.parked = first_parked(answers, serving || is_restoring);
+    status.problems = findings_from(known, status.desired.value_or(0), answers, serving);
+    if (is_restoring) std::erase_if(status.problems, is_outage);
+    reconsider_rebuild(status.parked, status.problems);
+    add_blocked_writes(status.problems, status.members);
+    add_backup(status, answers);
+    status.phase = phase_of(known, status, view, answers);
+    return status;
+}
+
+const OperationReport* running_operation(const ClusterStatus& status) {
+    return status.operation && !has_ended(status.operation->operation) ? &*status.operation
+                                                                       : nullptr;
+}
+
+}  // namespace quorate::agent

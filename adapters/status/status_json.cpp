@@ -1,0 +1,387 @@
+#include "adapters/status/status_json.hpp"
+
+#include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
+#include "adapters/status/json_codec.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate::agent {
+
+template <>
+struct JsonFields<Restore> {
+    static void of(auto& field, auto& x) {
+        field("seed", x.seed);
+        field("keeps_revisions", x.keeps_revisions);
+        field("without_quorum", x.without_quorum);
+    }
+};
+
+template <>
+struct JsonFields<Rollout> {
+    static void of(auto& field, auto& x) { field("only", x.only); }
+};
+
+template <>
+struct JsonCodec<std::variant<Restore, Rollout>> {
+    static nlohmann::json write(const std::variant<Restore, Rollout>& what) {
+        if (const auto* restore = std::get_if<Restore>(&what))
+            return {{"restore", encoded(*restore)}};
+        return {{"rollout", encoded(std::get<Rollout>(what))}};
+    }
+    static void read(const nlohmann::json& json, std::variant<Restore, Rollout>& what) {
+        if (json.contains("restore")) what = decoded<Restore>(json["restore"]);
+        if (json.contains("rollout")) what = decoded<Rollout>(json["rollout"]);
+    }
+};
+
+template <>
+struct JsonFields<Operation> {
+    static void of(auto& field, auto& x) {
+        field("id", x.id);
+        field("epoch", x.epoch);
+        field("stage", x.stage);
+        field("title", x.title);
+        field("failure", x.failure);
+        field("what", x.what);
+    }
+};
+
+template <>
+struct JsonFields<OperationReport> {
+    static void of(auto& field, auto& x) {
+        JsonFields<Operation>::of(field, x.operation);
+        field("step", x.step);
+        field("done", x.done);
+        field("total", x.total);
+        field("waits_for", x.waits_for);
+        field("can_be_cancelled", x.can_be_cancelled);
+    }
+};
+
+template <>
+struct JsonFields<Finding> {
+    static void of(auto& field, auto& x) {
+        field("topic", x.topic);
+        field("replica", x.replica);
+        field("since_us", x.since);
+        field("what", x.what);
+        field("doing", x.doing);
+        field("step", x.step);
+        field("command", x.command);
+    }
+};
+
+template <>
+struct JsonFields<VoterVolumes> {
+    static void of(auto& field, auto& x) {
+        field("intact", x.intact);
+        field("silent", x.silent);
+        field("lost", x.lost);
+        field("needed", x.needed);
+        field("desired", x.desired);
+    }
+};
+
+template <>
+struct JsonFields<Diagnosis> {
+    static void of(auto& field, auto& x) {
+        field("findings", x.findings);
+        field("volumes", x.volumes);
+    }
+};
+
+template <>
+struct JsonFields<EvidenceReport> {
+    static void of(auto& field, auto& x) {
+        field("strength", x.strength);
+        field("age_ms", x.age_ms);
+    }
+};
+
+template <>
+struct JsonFields<AllEvidence> {
+    static void of(auto& field, auto& x) {
+        field("members", x.members);
+        field("content", x.content);
+        field("volume", x.volume);
+        field("record", x.record);
+    }
+};
+
+template <>
+struct JsonFields<KeptFolder> {
+    static void of(auto& field, auto& x) {
+        field("folder", x.folder);
+        field("why", x.why);
+        field("at_us", x.at);
+        field("bytes", x.bytes);
+        field("epoch", x.epoch);
+    }
+};
+
+template <>
+struct JsonFields<DeletedFolder> {
+    static void of(auto& field, auto& x) {
+        field("folder", x.folder);
+        field("because", x.because);
+    }
+};
+
+template <>
+struct JsonFields<SetAsideReport> {
+    static void of(auto& field, auto& x) {
+        field("kept", x.kept);
+        field("deleted", x.deleted);
+    }
+};
+
+template <>
+struct JsonFields<ControlPlaneReport> {
+    static void of(auto& field, auto& x) {
+        field("running", x.running);
+        field("pid", x.pid);
+        field("exits", x.exits);
+        field("last_exit", x.last_exit);
+    }
+};
+
+template <>
+struct JsonFields<AgentReport> {
+    static void of(auto& field, auto& x) {
+        field("agent_pid", x.pid);
+        field("etcd_pid", x.etcd_pid);
+        field("quota_bytes", x.quota);
+        field("awaits_peers", x.awaits_peers);
+        field("evidence", x.evidence);
+        field("control_plane", x.control_plane);
+        field("etcd_exit", x.etcd_exit);
+        field("etcd_failures", x.etcd_failures);
+        field("etcd_trusts", x.etcd_trusts);
+        field("certificate", x.certificate);
+        field("problems", x.problems);
+        field("denies_agent", x.denies_agent);
+        field("disk_stalls", x.disk_stalls);
+        field("stop_waits_for", x.stop_waits_for);
+        field("refusal", x.refusal);
+        field("set_aside", x.set_aside);
+    }
+};
+
+template <>
+struct JsonFields<MemberReport> {
+    static void of(auto& field, auto& x) {
+        field("ordinal", x.ordinal);
+        field("name", x.name);
+        field("member_id", x.member_id);
+        field("role", x.role);
+        field("leader", x.leader);
+        field("phase", x.phase);
+        field("ready", x.ready);
+        field("resolves", x.resolves);
+        field("client_url", x.client_url);
+        field("peer_url", x.peer_url);
+        field("revision", x.revision);
+        field("raft_term", x.raft_term);
+        field("raft_index", x.raft_index);
+        field("db_size_bytes", x.db_size);
+        field("etcd_version", x.etcd_version);
+    }
+};
+
+// What the member's own agent reports stands beside the other fields.
+template <>
+struct JsonCodec<MemberReport> {
+    static nlohmann::json write(const MemberReport& member) {
+        nlohmann::json json = ObjectCodec<MemberReport>::write(member);
+        if (!member.agent) {
+            json["agent_pid"] = json["etcd_pid"] = nullptr;
+            json["serves_without_agent"] = member.serves_without_agent;
+            return json;
+        }
+        json.update(encoded(*member.agent));
+        if (const auto& beside = member.agent->control_plane; beside && beside->pid == 0)
+            json["control_plane"]["pid"] = nullptr;
+        return json;
+    }
+    static void read(const nlohmann::json& json, MemberReport& member) {
+        ObjectCodec<MemberReport>::read(json, member);
+        if (field(json, "/agent_pid").is_number()) member.agent = decoded<AgentReport>(json);
+    }
+};
+
+template <>
+struct JsonFields<OtherMember> {
+    static void of(auto& field, auto& x) {
+        field("member_id", x.member_id);
+        field("name", x.name);
+        field("role", x.role);
+        field("peer_urls", x.peer_urls);
+    }
+};
+
+template <>
+struct JsonFields<ParkedReport> {
+    static void of(auto& field, auto& x) {
+        field("cause", x.cause);
+        field("replica", x.replica);
+        field("reason", x.reason);
+        field("next_step", x.next_step);
+        field("command", x.command);
+    }
+};
+
+template <>
+struct JsonFields<LastDecision> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("event", x.event);
+        field("at_us", x.at);
+        field("rules", x.rules);
+        field("reason", x.reason);
+    }
+};
+
+template <>
+struct JsonFields<ClusterView> {
+    static void of(auto& field, auto& x) {
+        field("event", x.event);
+        field("lineage", x.lineage);
+        field("epoch", x.epoch);
+        field("stage", x.stage);
+        field("home", x.home);
+        field("record_revision", x.record_revision);
+        field("desired", x.desired);
+        field("authority", x.authority);
+        field("cluster_phase", x.phase);
+        field("quorum_lost", x.quorum_lost);
+        field("repair", x.repair);
+        field("parked", x.parked);
+        field("diagnosis", x.diagnosis);
+        field("last_decision", x.last_decision);
+        field("operation", x.operation);
+        field("voters", x.voters);
+        field("learners", x.learners);
+        field("members", x.members);
+        field("other_members", x.other_members);
+    }
+};
+
+template <>
+struct JsonCodec<AgentStatus> {
+    static nlohmann::json write(const AgentStatus& status) {
+        nlohmann::json self = encoded(status.self);
+        self["backup"] = backup_json(status.backup);
+        if (status.backup.problem) self["backup"]["problem"] = encoded(*status.backup.problem);
+        return {{"self", std::move(self)}, {"view", encoded(status.view)}};
+    }
+    static void read(const nlohmann::json& json, AgentStatus& status) {
+        status.self = decoded<MemberReport>(field(json, "/self"));
+        status.view = decoded<ClusterView>(field(json, "/view"));
+        status.backup = backup_in(field(json, "/self/backup"));
+        status.backup.problem =
+            decoded<std::optional<Finding>>(field(json, "/self/backup/problem"));
+    }
+};
+
+template <>
+struct JsonFields<ClusterStatus> {
+    static void of(auto& field, auto& x) {
+        field("lineage", x.lineage);
+        field("epoch", x.epoch);
+        field("record_revision", x.record_revision);
+        field("home", x.home);
+        field("desired", x.desired);
+        field("phase", x.phase);
+        field("authority", x.authority);
+        field("members", x.members);
+        field("other_members", x.other_members);
+        field("parked", x.parked);
+        field("problems", x.problems);
+        field("quorum_lost", x.quorum_lost);
+        field("last_decision", x.last_decision);
+        field("operation", x.operation);
+    }
+};
+
+namespace {
+
+// Each byte of a title may take six in JSON.
+constexpr std::size_t request_bytes_max = 6 * limits::detail_max + 512;
+
+// Kubernetes accepts more replicas than Quorate runs.
+constexpr std::uint32_t desired_count_max = 10'000;
+
+bool is_control_character(char byte) { return (byte >= 0 && byte < ' ') || byte == '\x7f'; }
+
+// Reasons quote other programs, so invalid UTF-8 must not throw.
+std::string line_of_json(const nlohmann::json& json) {
+    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+// A status may come from another pod, so its numbers must not make a reader loop for long.
+bool is_plausible(const AgentStatus& status) {
+    return status.self.agent && status.self.ordinal.value < limits::replicas_max &&
+           status.view.desired.value_or(0) <= desired_count_max;
+}
+
+}  // namespace
+
+std::string request_text(Operation request) {
+    request.title = request.title.substr(0, limits::detail_max);
+    std::ranges::replace_if(request.title, is_control_character, ' ');
+    return encoded(request).dump(-1, ' ', false, nlohmann::json::error_handler_t::ignore);
+}
+
+Result<Operation> request_in(std::string_view text) {
+    const nlohmann::json json = parse_json(text, request_bytes_max);
+    const auto request = decoded<Operation>(json);
+    if (!json.is_object() || encoded(request) != json)
+        return refused("this release does not understand it; use the cluster's release", "request");
+    if (request.id == OperationId{}) return refused("it has no id", "request");
+    if (request.stage != OperationStage::open || !request.failure.empty())
+        return refused("it has begun already", "request");
+    if (request.title.empty() || request.title.size() > limits::detail_max ||
+        std::ranges::any_of(request.title, is_control_character))
+        return refused("its title is not one short line", "request");
+    const auto* restore = std::get_if<Restore>(&request.what);
+    const auto replica = restore != nullptr ? restore->seed : std::get<Rollout>(request.what).only;
+    if (replica && replica->value >= limits::replicas_max)
+        return refused("there is no replica " + std::to_string(replica->value), "request");
+    return request;
+}
+
+std::string status_text(const std::optional<AgentStatus>& status) {
+    return status ? line_of_json(encoded(*status)) : "{}";
+}
+
+std::optional<AgentStatus> status_in(std::string_view text) {
+    auto status = decoded<AgentStatus>(parse_json(text));
+    return is_plausible(status) ? std::optional(std::move(status)) : std::nullopt;
+}
+
+std::string statuses_text(const std::vector<AgentStatus>& statuses) {
+    return line_of_json(encoded(statuses));
+}
+
+std::vector<AgentStatus> statuses_in(std::string_view text) {
+    auto statuses = decoded<std::vector<AgentStatus>>(parse_json(text));
+    std::erase_if(statuses, [](const AgentStatus& one) { return !is_plausible(one); });
+    return statuses;
+}
+
+nlohmann::json json_of(const ClusterStatus& status) {
+    nlohmann::json json = encoded(status);
+    for (std::size_t i = 0; i < status.problems.size(); ++i)
+        json["problems"][i]["next_step"] = next_step_of(status.problems[i], status.prompt);
+    if (status.operation && status.operation->can_be_cancelled)
+        json["operation"]["cancel"] = typed_at(status.prompt, {"quorate", "abort"});
+    nlohmann::json& backup = json["backup"] = backup_json(status.backup);
+    backup.erase("running");
+    backup["replica"] = encoded(status.backup_replica);
+    if (is_off(status.backup)) backup["next_step"] = status.backup_step;
+    return json;
+}
+
+nlohmann::json json_of(const SetAsideReport& report) { return encoded(report); }
+
+}  // namespace quorate::agent

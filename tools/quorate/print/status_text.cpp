@@ -1,0 +1,279 @@
+#include "tools/quorate/print/status_text.hpp"
+
+#include <algorithm>
+
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/status/word_for.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/words.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using agent::MemberReport;
+using agent::Phase;
+
+std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
+
+std::string painted(const std::string& text, const char* code, Colour colour) {
+    return colour == Colour::none ? text : std::string("\x1b[") + code + "m" + text + "\x1b[0m";
+}
+
+std::string phase_painted(Phase phase, Colour colour) {
+    const bool is_grave = phase == Phase::parked || phase == Phase::quorum_lost;
+    return painted(word_for(phase), phase == Phase::steady ? "32" : is_grave ? "31" : "33", colour);
+}
+
+std::string control_plane_cell(const agent::ControlPlaneReport& report) {
+    const std::string state = report.running ? "runs" : "down";
+    if (report.exits == 0) return state;
+    return state + ", " + std::to_string(report.exits) + (report.exits == 1 ? " exit" : " exits");
+}
+
+bool is_among_problems(const agent::AgentReport& agent, const std::string& trouble) {
+    return std::ranges::any_of(agent.problems, [&](const Finding& one) {
+        return one.what.starts_with(trouble) || trouble.ends_with(one.what);
+    });
+}
+
+// Groups the problems that several replicas share. A group takes the place of its last problem,
+// because the output ends with the step to take first.
+std::vector<std::vector<Finding>> by_cause(const std::vector<Finding>& problems) {
+    std::vector<std::vector<Finding>> groups;
+    for (const Finding& problem : problems) {
+        const auto same = std::ranges::find_if(groups, [&](const std::vector<Finding>& group) {
+            const Finding& first = group.front();
+            return problem.replica && first.replica && first.what == problem.what &&
+                   first.doing == problem.doing;
+        });
+        if (same == groups.end())
+            groups.emplace_back();
+        else
+            std::rotate(same, same + 1, groups.end());
+        groups.back().push_back(problem);
+    }
+    return groups;
+}
+
+// Gives the earliest time that is known.
+std::string shared_headline(const std::vector<Finding>& alike) {
+    Finding first = alike.front();
+    if (!first.replica) return agent::headline_of(first);
+    std::vector<Ordinal> replicas;
+    for (const Finding& one : alike) {
+        replicas.push_back(*one.replica);
+        if (one.since != Instant{} && (first.since == Instant{} || one.since < first.since))
+            first.since = one.since;
+    }
+    return agent::headline_of(first, named(replicas));
+}
+
+std::string next_steps(const std::vector<Finding>& alike, const agent::Prompt& prompt) {
+    const std::string first = next_step_of(alike.front(), prompt);
+    const auto is_same = [&](const Finding& one) { return next_step_of(one, prompt) == first; };
+    if (std::ranges::all_of(alike, is_same))
+        return first.empty() ? "" : "  next step: " + first + "\n";
+    std::string text;
+    for (const Finding& one : alike)
+        if (const std::string step = next_step_of(one, prompt); !step.empty())
+            text += "  next step for " + named({*one.replica}) + ": " + step + "\n";
+    return text;
+}
+
+std::string backup_progress(const agent::BackupReport& backup) {
+    if (!backup.running) return "not running; only the leader's agent runs the backup";
+    const agent::BackupProgress& progress = backup.progress;
+    const auto time = [](const char* before, Instant at) {
+        return at == Instant{} ? "" : before + utc_text(at);
+    };
+    if (progress.stored_until == Instant{}) return "nothing stored since the backup started";
+    const std::string age = " (" + kubectl::age_text(backup.age.value_or(Span{})) + " ago)";
+    const std::string drill = time(", passed a restore drill at ", progress.drilled_at);
+    if (!backup.continuous)
+        return time("newest snapshot from ", progress.stored_until) + age +
+               time(", next at ", progress.next_snapshot) + drill;
+    const std::string proven = time(", verified up to ", progress.proven_until);
+    return time("has every change up to ", progress.stored_until) + age +
+           (proven.empty() ? ", not compared with a member yet" : proven) + drill;
+}
+
+std::string member_table(const MemberReports& members) {
+    std::vector<std::vector<std::string>> rows = {
+        {"NAME", "MEMBER", "ROLE", "PHASE", "READY", "LAG", "REVISION", "DB", "ETCD", "CLIENT"}};
+    const bool beside = any_control_plane(members);
+    if (beside) rows.front().push_back("CONTROL-PLANE");
+    for (const MemberReport& member : members) {
+        const MemberCells cells = cells_of(member, members);
+        rows.push_back({or_dash(member.name), cells.member_id, cells.role, cells.phase, cells.ready,
+                        cells.lag, cells.revision, cells.db_size, cells.etcd_version,
+                        cells.client_url});
+        if (beside) rows.back().push_back(cells.control_plane);
+    }
+    return render_table(rows);
+}
+
+}  // namespace
+
+MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
+    MemberCells cells{.role = member.leader ? "leader" : word_for(member.role),
+                      .phase = or_dash(member.phase),
+                      .ready = member.ready ? "yes" : "no",
+                      .etcd_version = or_dash(member.etcd_version),
+                      .client_url = or_dash(member.client_url)};
+    if (member.member_id != MemberId{}) cells.member_id = hex(member.member_id);
+    if (member.agent && member.agent->control_plane)
+        cells.control_plane = control_plane_cell(*member.agent->control_plane);
+    if (member.raft_index == LogIndex{}) return cells;
+    LogIndex highest = member.raft_index;
+    for (const MemberReport& other : all)
+        highest = std::max(highest, other.raft_index);
+    cells.lag = std::to_string(highest.value - member.raft_index.value);
+    cells.revision = std::to_string(member.revision.value);
+    cells.db_size = render_size(member.db_size.value);
+    return cells;
+}
+
+std::string render_operation(const agent::ClusterStatus& status) {
+    if (!status.operation) return "";
+    const agent::OperationReport& report = *status.operation;
+    const Operation& operation = report.operation;
+    if (operation.stage == OperationStage::failed)
+        return "last operation: " + operation.title + ": " + report.step + "\n";
+    if (has_ended(operation)) return "";
+    std::string text = "operation: " + operation.title + "\n  " + progress_text(report) + "\n";
+    if (!operation.failure.empty()) text += "  because " + operation.failure + "\n";
+    if (report.can_be_cancelled)
+        text += "  to cancel: " + typed_at(status.prompt, {"quorate", "abort"}) + "\n";
+    return text;
+}
+
+std::string render_problems(const std::vector<Finding>& problems, const agent::Prompt& prompt,
+                            Colour colour) {
+    std::string text;
+    for (const std::vector<Finding>& alike : by_cause(problems)) {
+        const Finding& one = alike.front();
+        text += "\n" +
+                painted(shared_headline(alike), one.topic == Topic::work ? "33" : "31", colour) +
+                "\n";
+        if (!one.doing.empty()) text += "  Quorate: " + one.doing + "\n";
+        text += next_steps(alike, prompt);
+    }
+    return text;
+}
+
+std::string render_unresolved(const MemberReports& members) {
+    std::string names;
+    for (const MemberReport& member : members)
+        if (!member.resolves) names += (names.empty() ? "" : ", ") + member.name;
+    return names.empty() ? "" : "other replicas cannot resolve the DNS name of: " + names + "\n";
+}
+
+std::string render_troubles(const MemberReports& members) {
+    std::string text;
+    for (const MemberReport& member : members) {
+        if (!member.agent) continue;
+        for (const auto& trouble : {member.agent->etcd_exit, member.agent->certificate})
+            if (trouble && !is_among_problems(*member.agent, *trouble))
+                text += member.name + ": " + *trouble + "\n";
+        if (!member.agent->stop_waits_for.empty())
+            text += member.name + ": was asked to stop, but keeps etcd serving; it waits for " +
+                    member.agent->stop_waits_for + "\n";
+    }
+    return text;
+}
+
+std::string render_quota(const MemberReports& members) {
+    std::optional<double> fullest;
+    std::string text;
+    for (const MemberReport& member : members) {
+        const std::uint64_t quota = member.agent ? member.agent->quota.value : 0;
+        const std::uint64_t size = member.db_size.value;
+        if (quota == 0 || size == 0) continue;
+        const double percent = 100 * static_cast<double>(size) / static_cast<double>(quota);
+        if (percent <= fullest) continue;
+        fullest = percent;
+        text = "the database uses " + render_size(size) + " of its " + render_size(quota) +
+               " quota (" + std::to_string(static_cast<int>(percent)) + "%)\n";
+    }
+    return text;
+}
+
+std::string render_others(const std::vector<agent::OtherMember>& others) {
+    std::string text;
+    for (const agent::OtherMember& other : others)
+        text += "member " + hex(other.member_id) +
+                " belongs to no replica: " + word_for(other.role) + " at " +
+                (other.peer_urls.empty() ? "no address" : other.peer_urls.front()) + "\n";
+    return text;
+}
+
+std::string render_set_aside(const MemberReports& members) {
+    std::string text;
+    for (const MemberReport& member : members) {
+        if (!member.agent) continue;
+        const auto& [kept, deleted] = member.agent->set_aside;
+        std::uint64_t bytes = 0;
+        for (const agent::KeptFolder& one : kept)
+            bytes += one.bytes.value;
+        if (!kept.empty())
+            text += member.name + ": old data is kept in " + kept.front().folder +
+                    (kept.size() > 1 ? " and " + std::to_string(kept.size() - 1) + " more" : "") +
+                    ", " + render_size(bytes) + "\n";
+        for (const agent::DeletedFolder& one : deleted)
+            text +=
+                member.name + ": deleted the old data " + one.folder + ": " + one.because + "\n";
+    }
+    return text;
+}
+
+std::string render_backup(const agent::ClusterStatus& status) {
+    const agent::BackupReport& backup = status.backup;
+    const agent::BackupProgress& progress = backup.progress;
+    if (!backup.known) return "backup: unknown; no agent reports it\n";
+    if (is_off(backup))
+        return "backup: none" + (status.backup_step.empty() ? "" : "; " + status.backup_step) +
+               "\n";
+    const auto is = [&](BackupHealth health) { return backup.running && backup.health == health; };
+    std::string text = "backup to " + backup.store + ": " + backup_progress(backup);
+    text += backup.encrypted ? "; encrypted" : "; not encrypted";
+    if (progress.waiting > Bytes{})
+        text += "; " + render_size(progress.waiting.value) + " of changes are queued";
+    // A trouble that has lasted is among the problems.
+    if (const std::string trouble = progress.trouble.empty() ? progress.catches_up_with
+                                                             : progress.trouble + "; trying again";
+        !trouble.empty())
+        text += is(BackupHealth::failing) ? "; failing" : "; " + trouble;
+    if (is(BackupHealth::behind)) text += "; behind";
+    if (!progress.warning.empty()) text += "\nbackup: " + progress.warning;
+    if (!backup.signing_key.empty())
+        text += "\nbackups are signed with the key " + backup.signing_key;
+    return text + "\n";
+}
+
+bool any_control_plane(const MemberReports& members) {
+    return std::ranges::any_of(members, [](const MemberReport& member) {
+        return member.agent && member.agent->control_plane;
+    });
+}
+
+std::string render_status(const agent::ClusterStatus& status, Colour colour) {
+    std::string text = "phase " + phase_painted(status.phase, colour) + "   desired " +
+                       number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
+                       "   record " + number_or_dash(status.record_revision) + "   authority " +
+                       number_or_dash(status.authority) + "   lineage " +
+                       or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
+    text += member_table(status.members);
+    text += render_operation(status);
+    text += render_quota(status.members);
+    text += render_others(status.other_members);
+    text += render_unresolved(status.members);
+    text += render_troubles(status.members);
+    text += render_set_aside(status.members);
+    text += render_backup(status);
+    if (const auto& last = status.last_decision)
+        text += "last decision: " + named({last->replica}) + " #" +
+                std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";
+    return text + render_problems(status.problems, status.prompt, colour);
+}
+
+}  // namespace quorate::cli

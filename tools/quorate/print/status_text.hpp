@@ -1,0 +1,72 @@
+// The status of a cluster as text for people: `status`, the live view and `wait`. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "adapters/status/merge.hpp"
+
+namespace quorate::cli {
+
+enum class Colour { none, ansi };
+
+using agent::MemberReports;
+
+// A heading, a table with one line for each member, the operation, and last the problems.
+std::string render_status(const agent::ClusterStatus& status, Colour colour);
+
+// The running operation with the way to cancel it, or the last one if it has failed; else empty.
+std::string render_operation(const agent::ClusterStatus& status);
+
+// A paragraph for each problem. The last one ends with the step to take first.
+std::string render_problems(const std::vector<Finding>& problems, const agent::Prompt& prompt,
+                            Colour colour);
+
+// The line about the backup, also if there is none, and a line with its signing key.
+std::string render_backup(const agent::ClusterStatus& status);
+
+// One line about the member that is closest to its quota; empty: none reports one.
+std::string render_quota(const MemberReports& members);
+
+// A line that names the replicas whose DNS names do not resolve for others; empty: none.
+std::string render_unresolved(const MemberReports& members);
+
+// A line for each member whose etcd does not stay up, whose certificate ends soon, or whose stop is
+// deferred.
+std::string render_troubles(const MemberReports& members);
+
+// A line for each member of etcd that belongs to no replica.
+std::string render_others(const std::vector<agent::OtherMember>& others);
+
+// Lines for each member that keeps data that was set aside, or has deleted some.
+std::string render_set_aside(const MemberReports& members);
+
+// Whether any of these members has a control plane beside its etcd.
+bool any_control_plane(const MemberReports& members);
+
+// The cells of a member's line in a table; "-" where nothing is known.
+struct MemberCells {
+    std::string member_id = "-";
+    std::string role = "-";
+    std::string phase = "-";
+    std::string ready = "no";
+    std::string lag = "-";  // behind the leader, in entries of the raft log
+    std::string revision = "-";
+    std::string db_size = "-";
+    std::string etcd_version = "-";
+    std::string client_url = "-";
+    std::string control_plane = "-";  // "runs, 2 exits"
+};
+MemberCells cells_of(const agent::MemberReport& member, const MemberReports& all);
+
+// "-" for nullopt.
+template <class Number>
+std::string number_or_dash(const std::optional<Number>& number) {
+    if (!number) return "-";
+    if constexpr (std::is_integral_v<Number>)
+        return std::to_string(*number);
+    else
+        return std::to_string(number->value);
+}
+
+}  // namespace quorate::cli
