@@ -117,7 +117,7 @@ struct Service::Shared {
                 "no replica has reported a usable volume; bring one back or restore a "
                 "snapshot",
                 "recover");
-        return plan_json(*made, blocked_by(config));
+        return json_of(RecoveryOffer{*made, blocked_by(config)}).dump();
     }
 
     Result<void> approved(const std::string& token) {
@@ -178,11 +178,7 @@ struct Service::Shared {
     // Does not wait for the agent's own work on the volume. Each of the two accepts what the other
     // has changed.
     Result<std::string> set_aside(const std::vector<std::filesystem::path>& purged) const {
-        const disk::Volume volume{config.paths.volume};
-        if (auto done = disk::purge(volume, purged); !done) return tl::unexpected(done.error());
-        const auto kept = disk::kept_data(volume);
-        if (!kept) return tl::unexpected(kept.error());
-        return kept_json(*kept).dump();
+        return kept_folders_text(QUORATE_TRY(kept_after_purge({config.paths.volume}, purged)));
     }
 
     Result<void> exported(const std::filesystem::path& path) const {

@@ -1,6 +1,5 @@
 #include "adapters/seed/former_data.hpp"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "adapters/clock/clock.hpp"
@@ -18,17 +17,6 @@ constexpr Span look_period = seconds(10);
 constexpr std::size_t deleted_max = 5;
 
 }  // namespace
-
-nlohmann::json kept_json(const std::vector<Kept>& kept) {
-    nlohmann::json list = nlohmann::json::array();
-    for (const Kept& one : kept)
-        list.push_back({{"folder", one.path.string()},
-                        {"why", one.reason},
-                        {"at_us", one.at.us},
-                        {"bytes", one.bytes.value},
-                        {"epoch", one.epoch ? nlohmann::json(one.epoch->value) : nullptr}});
-    return list;
-}
 
 struct FormerDataKeeper::Look {
     std::vector<Deleted> deleted;

@@ -5,7 +5,6 @@
 #include <atomic>
 #include <deque>
 #include <functional>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -23,9 +22,6 @@ struct FormerData {
     std::vector<Kept> kept = {};       // newest first
     std::deque<Deleted> deleted = {};  // by this agent since it started, the last few
 };
-
-// A list of `folder`, `why`, `at_us` (since the Unix epoch), `bytes` and `epoch` (null: not known).
-nlohmann::json kept_json(const std::vector<Kept>& kept);
 
 class FormerDataKeeper {
   public:

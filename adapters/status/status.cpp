@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "adapters/status/findings.hpp"
 #include "adapters/status/unresolved.hpp"
@@ -18,8 +17,6 @@
 
 namespace quorate::agent {
 namespace {
-
-using Json = nlohmann::json;
 
 // The own etcd's list is always up to date; the linearizable one only while there is work.
 const MemberList* list_of(const Facts& facts) {
@@ -140,6 +137,7 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .disk_stalls = extras.disk_stalls,
         .stop_waits_for = deferred_stop_waits_for(facts),
         .refusal = state.request.refusal,
+        .checked = extras.checked,
         .set_aside = set_aside_report(extras.former_data)};
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.empty()) report.certificate = extras.certificate;
@@ -232,13 +230,6 @@ ClusterView view_of(const State& state, const StatusExtras& extras) {
     return view;
 }
 
-Json ordinals_json(const std::vector<Ordinal>& ordinals) {
-    Json json = Json::array();
-    for (const Ordinal ordinal : ordinals)
-        json.push_back(ordinal.value);
-    return json;
-}
-
 }  // namespace
 
 std::optional<AgentStatus> status_of(const State& state, const StatusExtras& extras) {
@@ -248,20 +239,11 @@ std::optional<AgentStatus> status_of(const State& state, const StatusExtras& ext
     return status;
 }
 
-std::string plan_json(const RecoveryPlan& plan, const std::string& blocked) {
-    Json survivors = Json::array();
-    for (const Survivor& survivor : plan.survivors)
-        survivors.push_back({{"ordinal", survivor.ordinal.value},
-                             {"term", survivor.position.term.value},
-                             {"index", survivor.position.index.value}});
-    const Json json{{"survivors", survivors},
-                    {"silent", ordinals_json(plan.silent)},
-                    {"gone", ordinals_json(plan.gone)},
-                    {"may_lose", plan.may_lose},
-                    {"revision_raised_by", plan.bump.value},
-                    {"blocked_by", blocked},
-                    {"token", plan.token}};
-    return json.dump();
+Result<std::vector<KeptFolder>> kept_after_purge(const disk::Volume& volume,
+                                                 const std::vector<std::filesystem::path>& purged) {
+    QUORATE_TRY(disk::purge(volume, purged));
+    const std::vector<Kept> kept = QUORATE_TRY(disk::kept_data(volume));
+    return set_aside_report({.kept = kept}).kept;
 }
 
 }  // namespace quorate::agent

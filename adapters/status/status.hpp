@@ -12,7 +12,6 @@
 #include "adapters/status/agent_status.hpp"
 #include "adapters/status/problem.hpp"
 #include "core/model/state.hpp"
-#include "core/rules/recovery_plan.hpp"
 
 namespace quorate::agent {
 
@@ -28,6 +27,7 @@ struct StatusExtras {
     FormerData former_data = {};
     BackupReport backup = {};
     std::vector<Problem> problems = {};
+    Instant checked = {};      // Health::passed_at
     bool is_stuck = false;     // the agent; the state is that of its last step
     bool disk_stalls = false;  // a write to etcd's disk has not ended in time
     Bytes quota = {};          // quota_in_force
@@ -37,7 +37,8 @@ struct StatusExtras {
 // nullopt: before its first event the agent knows nothing, not even its addresses.
 std::optional<AgentStatus> status_of(const State& state, const StatusExtras& extras);
 
-// `blocked`: the reason why this agent cannot rebuild a cluster; empty: it can.
-std::string plan_json(const RecoveryPlan& plan, const std::string& blocked);
+// Deletes these folders of former data, and returns the others, newest first.
+Result<std::vector<KeptFolder>> kept_after_purge(const disk::Volume& volume,
+                                                 const std::vector<std::filesystem::path>& purged);
 
 }  // namespace quorate::agent

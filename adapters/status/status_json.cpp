@@ -163,6 +163,7 @@ struct JsonFields<AgentReport> {
         field("disk_stalls", x.disk_stalls);
         field("stop_waits_for", x.stop_waits_for);
         field("refusal", x.refusal);
+        field("checked_us", x.checked);
         field("set_aside", x.set_aside);
     }
 };
@@ -303,6 +304,46 @@ struct JsonFields<ClusterStatus> {
     }
 };
 
+template <>
+struct JsonFields<Survivor> {
+    static void of(auto& field, auto& x) {
+        field("ordinal", x.ordinal);
+        field("term", x.position.term);
+        field("index", x.position.index);
+    }
+};
+
+template <>
+struct JsonFields<UnusableVolume> {
+    static void of(auto& field, auto& x) {
+        field("ordinal", x.ordinal);
+        field("why", x.why);
+    }
+};
+
+template <>
+struct JsonFields<SetAsideOfReplica> {
+    static void of(auto& field, auto& x) {
+        field("name", x.name);
+        field("set_aside", x.set_aside);
+    }
+};
+
+template <>
+struct JsonFields<RecoveryOffer> {
+    static void of(auto& field, auto& x) {
+        field("survivors", x.plan.survivors);
+        field("silent", x.plan.silent);
+        field("gone", x.plan.gone);
+        field("may_lose", x.plan.may_lose);
+        field("revision_raised_by", x.plan.bump);
+        field("token", x.plan.token);
+        field("blocked_by", x.blocked_by);
+        field("unusable", x.unusable);
+        field("set_aside", x.set_aside);
+    }
+};
+
 namespace {
 
 // Each byte of a title may take six in JSON.
@@ -382,6 +423,21 @@ nlohmann::json json_of(const ClusterStatus& status) {
     return json;
 }
 
-nlohmann::json json_of(const SetAsideReport& report) { return encoded(report); }
+nlohmann::json json_of(const RecoveryOffer& offer) { return encoded(offer); }
+
+std::optional<RecoveryOffer> offer_in(std::string_view text) {
+    auto offer = decoded<RecoveryOffer>(parse_json(text));
+    return offer.plan.survivors.empty() ? std::nullopt : std::optional(std::move(offer));
+}
+
+nlohmann::json json_of(const KeptFolder& kept) { return encoded(kept); }
+
+std::string kept_folders_text(const std::vector<KeptFolder>& kept) {
+    return line_of_json(encoded(kept));
+}
+
+std::vector<KeptFolder> kept_folders_in(std::string_view text) {
+    return decoded<std::vector<KeptFolder>>(parse_json(text));
+}
 
 }  // namespace quorate::agent

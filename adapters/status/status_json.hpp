@@ -10,6 +10,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/status/merge.hpp"
+#include "adapters/status/recovery_offer.hpp"
 
 namespace quorate::agent {
 
@@ -33,6 +34,13 @@ std::vector<AgentStatus> statuses_in(std::string_view text);
 
 // With each next step spelled for the status's prompt.
 nlohmann::json json_of(const ClusterStatus& status);
-nlohmann::json json_of(const SetAsideReport& report);
+
+nlohmann::json json_of(const RecoveryOffer& offer);
+// nullopt: the text is no plan with a survivor.
+std::optional<RecoveryOffer> offer_in(std::string_view text);
+
+nlohmann::json json_of(const KeptFolder& kept);
+std::string kept_folders_text(const std::vector<KeptFolder>& kept);
+std::vector<KeptFolder> kept_folders_in(std::string_view text);
 
 }  // namespace quorate::agent

@@ -151,7 +151,7 @@ TEST_F(LongRollingRestart, IsTakenBackByAbort) {
     EXPECT_EQ(running_with("--snapshot-count=777", 3), 0);
 }
 
-TEST_F(LongRollingRestart, TellsItsCommandThatItWasCancelled) {
+TEST_F(LongRollingRestart, EndsItsCommandWithItsOwnExitCodeWhenCancelled) {
     form_of(3);
     Process command = begin({"set", "snapshot_count=777"});
     must({"abort"});

@@ -285,7 +285,7 @@ TEST(KubectlMembers, ListAndRecordThatAgreeHaveNoDifference) {
         list.push_back({{"ID", 0xa0 + i},
                         {"name", "db-" + std::to_string(i)},
                         {"peerURLs", {"https://db-" + std::to_string(i) + ".h:2380"}}});
-    const Json roster = roster_of("db", list, record_of_three());
+    const Json roster = json_of(roster_of("db", list, record_of_three()));
     ASSERT_EQ(roster["members"].size(), 3U);
     for (const Json& entry : roster["members"])
         EXPECT_TRUE(entry["difference"].is_null()) << entry;
@@ -310,7 +310,7 @@ TEST(KubectlMembers, AMemberInOnlyOneOfTheTwoIsNamed) {
 TEST(KubectlMembers, AReplicaThatIsNoMemberIsNotListed) {
     ClusterRecord record = record_of_three();
     record.replicas[Ordinal{3}] = {};  // scaled away
-    EXPECT_EQ(roster_of("db", nullptr, record)["members"].size(), 3U);
+    EXPECT_EQ(roster_of("db", nullptr, record).members.size(), 3U);
 }
 
 TEST(KubectlMembers, AMissingListIsNoDifference) {

@@ -55,8 +55,8 @@ Exit members(const CommonArguments& arguments) {
     const auto record = record_of(*cluster);
     if (!record) return print_failure(record.error(), cluster->spoken());
     const auto list = list_of(*cluster);
-    const Json roster = roster_of(cluster->name(), list ? *list : Json(), **record);
-    if (!printed(arguments, roster)) std::cout << render_roster(roster) << std::flush;
+    const Roster roster = roster_of(cluster->name(), list ? *list : Json(), **record);
+    if (!printed(arguments, json_of(roster))) std::cout << render_roster(roster) << std::flush;
     // The record alone is useful too: a recovery is based on it.
     if (!list) return print_failure(list.error(), cluster->spoken());
     return Exit::ok;

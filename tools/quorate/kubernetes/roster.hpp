@@ -1,6 +1,7 @@
 // etcd's member list and the cluster record, side by side. Pure.
 #pragma once
 
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
@@ -8,12 +9,24 @@
 
 namespace quorate::cli::kubectl {
 
-// `list`: `members` of `etcdctl member list --write-out=json`; null: it is not known. Returns one
-// entry for each replica or member: name, listed and recorded identity (hexadecimal, "" for none),
-// role in the list, peer URL, and `difference`, null where both agree.
-nlohmann::json roster_of(const std::string& statefulset, const nlohmann::json& list,
-                         const ClusterRecord& record);
+struct RosterEntry {
+    MemberId listed;    // 0: it is not in etcd's list, and the two texts are empty
+    MemberId recorded;  // 0: it is not in the record
+    std::string role;
+    std::string peer_url;
+};
 
-std::string render_roster(const nlohmann::json& roster);
+struct Roster {
+    ClusterRecord record;
+    bool list_is_known = false;
+    std::map<std::string, RosterEntry> members;  // by name
+};
+
+// `list`: `members` of `etcdctl member list --write-out=json`; null: it is not known.
+Roster roster_of(const std::string& statefulset, const nlohmann::json& list,
+                 const ClusterRecord& record);
+
+nlohmann::json json_of(const Roster& roster);
+std::string render_roster(const Roster& roster);
 
 }  // namespace quorate::cli::kubectl

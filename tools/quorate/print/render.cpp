@@ -7,7 +7,6 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "core/rules/quorum.hpp"
 #include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
@@ -15,13 +14,6 @@ namespace {
 
 using Json = nlohmann::json;
 using Row = std::vector<std::string>;
-
-std::string list_of(const Json& ordinals) {
-    std::string text;
-    for (const Json& ordinal : ordinals)
-        text += (text.empty() ? "" : ", ") + json_line(ordinal);
-    return text.empty() ? "none" : text;
-}
 
 }  // namespace
 
@@ -62,37 +54,6 @@ std::string render_table(const std::vector<Row>& rows) {
         text += '\n';
     }
     return text;
-}
-
-std::string render_recovery(const Json& plan, const std::string& set_aside,
-                            const std::string& apply) {
-    std::string text = "survivors, best first:\n";
-    for (const Json& survivor : plan["survivors"])
-        text += "  replica " + text_in(survivor, "ordinal") + "  term " +
-                text_in(survivor, "term") + "  index " + text_in(survivor, "index") + "\n";
-    text += "volumes lost: " + list_of(plan["gone"]) + "\n";
-    Json silent = plan["silent"];
-    for (const Json& one : plan.value("unusable", Json::array())) {
-        silent.erase(std::remove(silent.begin(), silent.end(), one["ordinal"]), silent.end());
-        text += "left out: replica " + text_in(one, "ordinal") + ": " + text_in(one, "why") + "\n";
-    }
-    text += "no report from: " + list_of(silent) + "\n";
-    text += "acknowledged writes: ";
-    text += plan["may_lose"] == true
-                ? "may be lost if they exist only on lost or unreachable replicas\n"
-                : "none will be lost; the most up-to-date surviving replica has all of them\n";
-    text += "revision is raised by: " + text_in(plan, "revision_raised_by") + "\n";
-    text += set_aside + "\n";
-    if (const std::string blocked = plan.value("blocked_by", ""); !blocked.empty())
-        return text + "The plan cannot be applied yet: " + blocked + "\n";
-    const std::size_t survivors = plan["survivors"].size();
-    if (survivors >= quorum(survivors + plan["gone"].size() + plan["silent"].size()))
-        text +=
-            "Enough volumes remain for a quorum. Do not rebuild unless the status output "
-            "recommends it.\n";
-    return text + "If an unreachable replica can be brought back, do that instead of a rebuild.\n" +
-           "To rebuild the cluster from replica " + text_in(plan["survivors"][0], "ordinal") +
-           ":\n  " + apply + " --token " + text_in(plan, "token") + "\n";
 }
 
 std::string render_time(Instant at) {

@@ -1,4 +1,4 @@
-// Decisions, plans, sizes and tables as text for people. Pure.
+// Decisions, sizes and tables as text for people. Pure.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -16,11 +16,6 @@ std::string render_line(const api::Explained& decision, Ordinal replica);
 std::string render_whole(const api::Explained& decision, Ordinal replica);
 
 nlohmann::json as_json(const api::Explained& decision, Ordinal replica);
-
-// A recovery plan and the command that carries it out. `apply` is this command without its token.
-// `set_aside`: lines about former data, which the plan does not use.
-std::string render_recovery(const nlohmann::json& plan, const std::string& set_aside,
-                            const std::string& apply);
 
 // The value for a column; "-" when there is none.
 std::string text_in(const nlohmann::json& object, const char* key);

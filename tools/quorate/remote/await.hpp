@@ -38,7 +38,7 @@ class Polling {
     std::optional<Instant> began_;
 };
 
-// Tells a person who waits what the cluster does, whenever that changes.
+// Prints what the cluster does during a wait, whenever that changes.
 class Progress {
   public:
     explicit Progress(std::ostream& steps);

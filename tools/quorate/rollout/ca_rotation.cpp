@@ -5,6 +5,7 @@
 
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/pod/pki.hpp"
+#include "adapters/status/status_json.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -29,7 +30,7 @@ class CaStore {
     // Some etcd runs with TLS, or is about to.
     virtual bool needs_restarts() const = 0;
     // The `self` of each agent's status. Unavailable: an agent does not answer.
-    virtual Result<std::vector<nlohmann::json>> ask_agents() const = 0;
+    virtual Result<agent::MemberReports> ask_agents() const = 0;
     virtual std::string for_clients() const = 0;
 };
 
@@ -53,10 +54,10 @@ class CaDirectory final : public CaStore {
     bool needs_restarts() const override {
         return !runs_no_replica(layout_) && kept_setup(layout_).value_or(Setup()).tls;
     }
-    Result<std::vector<nlohmann::json>> ask_agents() const override {
-        std::vector<nlohmann::json> agents;
-        for (const nlohmann::json& answer : ask_status(layout_))
-            agents.push_back(answer["self"]);
+    Result<agent::MemberReports> ask_agents() const override {
+        agent::MemberReports agents;
+        for (const AgentStatus& answer : ask_status(layout_))
+            agents.push_back(answer.self);
         return agents;
     }
     std::string for_clients() const override { return files_for_clients(layout_.pki()); }
@@ -85,12 +86,12 @@ class CaSecret final : public CaStore {
     }
     Result<void> renew_all() override { return renew_in_pods(cluster_); }
     bool needs_restarts() const override { return !cluster_.pods().empty(); }
-    Result<std::vector<nlohmann::json>> ask_agents() const override {
-        std::vector<nlohmann::json> agents;
+    Result<agent::MemberReports> ask_agents() const override {
+        agent::MemberReports agents;
         for (const Reply& one : cluster_.exec_everywhere({"quorate", "status", "--own"})) {
             const std::string text = QUORATE_TRY(one.said);
-            for (const nlohmann::json& answer : json_in(text))
-                agents.push_back(answer["self"]);
+            for (const AgentStatus& answer : agent::statuses_in(text))
+                agents.push_back(answer.self);
         }
         return agents;
     }
@@ -137,7 +138,7 @@ Result<void> advance_without_restarts(CaStore& store, OperationId rollout) {
 
 Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority& ca) {
     const auto agents = QUORATE_TRY(store.ask_agents());
-    for (const nlohmann::json& agent : agents)
+    for (const MemberReport& agent : agents)
         if (trusts_others(agent, pki::fingerprints_in(ca.certificates))) return true;
     return false;
 }

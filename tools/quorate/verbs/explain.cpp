@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "adapters/base/json_field.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/json_text.hpp"
@@ -64,8 +65,9 @@ void print_decisions(const std::vector<Reply>& replies, const ExplainArguments& 
     for (const Reply& one : replies)
         for (Json& decision : json_in(one.said.value_or("")))
             if (decision.contains("at_us")) all.push_back(std::move(decision));
-    std::stable_sort(all.begin(), all.end(),
-                     [](const Json& a, const Json& b) { return a["at_us"] < b["at_us"]; });
+    std::stable_sort(all.begin(), all.end(), [](const Json& a, const Json& b) {
+        return number_field(a, "/at_us") < number_field(b, "/at_us");
+    });
     if (all.size() > arguments.count())
         all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(arguments.count()));
     if (printed(arguments, all)) return;

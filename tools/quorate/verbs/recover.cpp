@@ -5,8 +5,7 @@
 #include <iostream>
 
 #include "adapters/status/status_json.hpp"
-#include "tools/quorate/print/json_text.hpp"
-#include "tools/quorate/print/render.hpp"
+#include "core/rules/quorum.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -15,8 +14,6 @@
 
 namespace quorate::cli {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr Span approve_deadline = seconds(10);
 
@@ -43,27 +40,56 @@ Exit no_agent_did(const Target& target, const std::vector<Reply>& replies) {
                 "no agent answers" + target.reworded(cause) + "; see " + target.command("status"));
 }
 
-// Data that was set aside may help when there is no survivor, or only a poor one.
-Json former_data_in(const MemberReports& members) {
-    Json former = Json::array();
-    for (const MemberReport& member : members)
-        if (member.agent)
-            former.push_back(
-                {{"name", member.name}, {"set_aside", json_of(member.agent->set_aside)}});
-    return former;
+void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status) {
+    for (const MemberReport& member : status.members)
+        if (member.agent) offer.set_aside.push_back({member.name, member.agent->set_aside});
+    for (const Ordinal replica : offer.plan.silent) {
+        const auto refusal = std::ranges::find_if(status.problems, [&](const Finding& one) {
+            return one.replica == replica &&
+                   (one.topic == Topic::unusable || one.topic == Topic::parked);
+        });
+        if (refusal != status.problems.end()) offer.unusable.push_back({replica, refusal->what});
+    }
 }
 
-// The record knows a volume that its agent refuses to use only as one without a report.
-Json unusable_volumes(const Json& plan, const ClusterStatus& status) {
-    Json found = Json::array();
-    for (const Json& replica : plan["silent"])
-        for (const Finding& problem : status.problems)
-            if (problem.replica && replica == problem.replica->value &&
-                (problem.topic == Topic::unusable || problem.topic == Topic::parked)) {
-                found.push_back({{"ordinal", replica}, {"why", problem.what}});
-                break;
-            }
-    return found;
+std::string ordinals_or_none(const std::vector<Ordinal>& replicas) {
+    std::string text;
+    for (const Ordinal replica : replicas)
+        text += (text.empty() ? "" : ", ") + std::to_string(replica.value);
+    return text.empty() ? "none" : text;
+}
+
+// `apply`: the command that carries it out, without its token.
+std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports& members,
+                         const std::string& apply) {
+    const RecoveryPlan& plan = offer.plan;
+    std::string text = "survivors, best first:\n";
+    for (const auto& [replica, position] : plan.survivors)
+        text += "  " + named({replica}) + "  term " + std::to_string(position.term.value) +
+                "  index " + std::to_string(position.index.value) + "\n";
+    text += "volumes lost: " + ordinals_or_none(plan.gone) + "\n";
+    std::vector<Ordinal> silent = plan.silent;
+    for (const auto& [replica, why] : offer.unusable) {
+        std::erase(silent, replica);
+        text += "left out: " + named({replica}) + ": " + why + "\n";
+    }
+    text += "no report from: " + ordinals_or_none(silent) + "\n";
+    text += "acknowledged writes: ";
+    text += plan.may_lose
+                ? "may be lost if they exist only on lost or unreachable replicas\n"
+                : "none will be lost; the most up-to-date surviving replica has all of them\n";
+    text += "revision is raised by: " + std::to_string(plan.bump.value) + "\n";
+    text += render_set_aside(members) + "\n";
+    if (!offer.blocked_by.empty())
+        return text + "The plan cannot be applied yet: " + offer.blocked_by + "\n";
+    const std::size_t survivors = plan.survivors.size();
+    if (survivors >= quorum(survivors + plan.gone.size() + plan.silent.size()))
+        text +=
+            "Enough volumes remain for a quorum. Do not rebuild unless the status output "
+            "recommends it.\n";
+    return text + "If an unreachable replica can be brought back, do that instead of a rebuild.\n" +
+           "To rebuild the cluster from " + named({plan.survivors.front().ordinal}) + ":\n  " +
+           apply + " --token " + plan.token + "\n";
 }
 
 Exit plan(const RecoverArguments& arguments) {
@@ -78,23 +104,21 @@ Exit plan(const RecoverArguments& arguments) {
                     });
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const Reply& one : replies) {
-        Json plan = json_in(one.said.value_or(""));
-        if (!plan.contains("survivors")) continue;
+        auto offer = agent::offer_in(one.said.value_or(""));
+        if (!offer) continue;
         // An agent that is cut off makes a plan although the other members serve.
         for (const MemberReport& member : status.members)
             if (serves_clients(member))
                 return fail(Exit::refused, member.name +
                                                " is serving, so quorum is not lost; see " +
                                                target->command("status"));
-        plan["set_aside"] = former_data_in(status.members);
-        plan["unusable"] = unusable_volumes(plan, status);
-        if (printed(arguments, plan)) return Exit::ok;
-        if (plan["may_lose"] == true && !plan["unusable"].empty())
+        add_other_volumes(*offer, status);
+        if (printed(arguments, json_of(*offer))) return Exit::ok;
+        if (offer->plan.may_lose && !offer->unusable.empty())
             std::cout << "A volume that is left out may hold later writes than any survivor. To "
                          "compare them:\n  "
                       << target->command("recover plan", " --salvage") << "\n\n";
-        std::cout << render_recovery(plan, render_set_aside(status.members),
-                                     target->command("recover apply"))
+        std::cout << render_offer(*offer, status.members, target->command("recover apply"))
                   << std::flush;
         return Exit::ok;
     }

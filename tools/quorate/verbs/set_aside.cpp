@@ -6,13 +6,13 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/seed/former_data.hpp"
-#include "adapters/status/merge.hpp"
+#include "adapters/status/status.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -37,16 +37,14 @@ struct SetAsideArguments {
 // others.
 struct KeptVolume {
     Ordinal replica;
-    std::function<Result<Json>(const Folders& purge)> keep_all_but;
+    std::function<Result<std::vector<agent::KeptFolder>>(const Folders& purge)> keep_all_but;
 };
 
-Result<Json> in_files(const std::filesystem::path& root, const Folders& purge) {
-    const disk::Volume volume{root};
-    if (auto done = disk::purge(volume, purge); !done) return tl::unexpected(done.error());
-    const auto kept = disk::kept_data(volume);
-    if (!kept) return tl::unexpected(kept.error());
-    return agent::kept_json(*kept);
-}
+struct KeptOnReplica {
+    Ordinal replica;
+    agent::KeptFolder kept;
+};
+using AllKept = std::vector<KeptOnReplica>;
 
 // In a pod the agent does this. On one machine it works without an agent, which may be unable to
 // run on a full disk.
@@ -56,43 +54,49 @@ std::vector<KeptVolume> volumes(const machine::Layout& layout) {
         const std::filesystem::path root = layout.replica(Ordinal{i});
         std::error_code error;
         if (!is_pod(layout) && std::filesystem::exists(root, error))
-            all.push_back({Ordinal{i}, [root](const Folders& f) { return in_files(root, f); }});
+            all.push_back({Ordinal{i}, [root](const Folders& f) {
+                               return agent::kept_after_purge({root}, f);
+                           }});
     }
     if (!is_pod(layout)) return all;
     for (const Ordinal own : reachable(layout))
-        all.push_back({own, [socket = layout.socket(own)](const Folders& purge) -> Result<Json> {
-                           auto text = api::Client(socket).set_aside(purge, purge_deadline);
-                           if (!text) return tl::unexpected(text.error());
-                           return json_in(*text);
+        all.push_back({own,
+                       [socket = layout.socket(own)](
+                           const Folders& purge) -> Result<std::vector<agent::KeptFolder>> {
+                           return agent::kept_folders_in(
+                               QUORATE_TRY(api::Client(socket).set_aside(purge, purge_deadline)));
                        }});
     return all;
 }
 
 // What the selected volumes keep, each entry with its replica.
-tl::expected<Json, Exit> kept_of(const SetAsideArguments& arguments,
-                                 const std::vector<KeptVolume>& volumes) {
-    Json all = Json::array();
+tl::expected<AllKept, Exit> kept_of(const SetAsideArguments& arguments,
+                                    const std::vector<KeptVolume>& volumes) {
+    AllKept all;
     for (const KeptVolume& volume : volumes) {
         if (arguments.replica && *arguments.replica != volume.replica.value) continue;
         const auto kept = volume.keep_all_but({});
         if (!kept) return tl::unexpected(fail(Exit::failed, kept.error()));
-        for (Json one : *kept) {
-            one["replica"] = volume.replica.value;
-            all.push_back(std::move(one));
-        }
+        for (const agent::KeptFolder& one : *kept)
+            all.push_back({volume.replica, one});
     }
     return all;
 }
 
-std::string render_kept(const Json& kept) {
+std::string render_kept(const AllKept& kept) {
     std::vector<std::vector<std::string>> rows{
         {"REPLICA", "WHEN", "WHY", "SIZE", "EPOCH", "FOLDER"}};
-    for (const Json& one : kept)
-        rows.push_back({text_in(one, "replica"),
-                        utc_text(Instant{one["at_us"].get<std::int64_t>()}), text_in(one, "why"),
-                        render_size(one["bytes"].get<std::uint64_t>()), text_in(one, "epoch"),
-                        text_in(one, "folder")});
+    for (const auto& [replica, one] : kept)
+        rows.push_back({std::to_string(replica.value), utc_text(one.at), one.why,
+                        render_size(one.bytes.value), number_or_dash(one.epoch), one.folder});
     return render_table(rows);
+}
+
+Json kept_as_json(const AllKept& kept) {
+    Json list = Json::array();
+    for (const auto& [replica, one] : kept)
+        list.emplace_back(json_of(one)).emplace("replica", replica.value);
+    return list;
 }
 
 Exit list_kept(const SetAsideArguments& arguments) {
@@ -101,7 +105,7 @@ Exit list_kept(const SetAsideArguments& arguments) {
     const auto kept = kept_of(arguments, volumes(layout));
     if (!kept) return kept.error();
     if (arguments.output == "json")
-        std::cout << json_lines(*kept) << std::endl;
+        std::cout << json_lines(kept_as_json(*kept)) << std::endl;
     else if (kept->empty())
         std::cout << "nothing is set aside" << std::endl;
     else
@@ -109,13 +113,13 @@ Exit list_kept(const SetAsideArguments& arguments) {
     return Exit::ok;
 }
 
-bool has_name(const Json& one, const std::string& name) {
-    const std::filesystem::path folder = one["folder"].get<std::string>();
+bool has_name(const KeptOnReplica& one, const std::string& name) {
+    const std::filesystem::path folder = one.kept.folder;
     return folder == name || folder.filename() == name;
 }
 
 // An unknown name is an error before anything is deleted.
-tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& kept) {
+tl::expected<AllKept, Exit> chosen(const SetAsideArguments& arguments, const AllKept& kept) {
     Instant before = Instant{INT64_MAX};
     if (arguments.older_than) {
         const auto age = duration_of("--older-than", *arguments.older_than);
@@ -124,17 +128,16 @@ tl::expected<Json, Exit> chosen(const SetAsideArguments& arguments, const Json& 
     }
     for (const std::string& name : arguments.names)
         if (std::none_of(kept.begin(), kept.end(),
-                         [&](const Json& one) { return has_name(one, name); }))
+                         [&](const KeptOnReplica& one) { return has_name(one, name); }))
             return tl::unexpected(
                 fail(Exit::usage,
                      name + ": no set-aside data has this name; see quorate set-aside list"));
-    Json all = Json::array();
-    for (const Json& one : kept) {
+    AllKept all;
+    for (const KeptOnReplica& one : kept) {
         const bool named =
             std::any_of(arguments.names.begin(), arguments.names.end(),
                         [&](const std::string& name) { return has_name(one, name); });
-        if ((arguments.names.empty() || named) && one["at_us"].get<std::int64_t>() < before.us)
-            all.push_back(one);
+        if ((arguments.names.empty() || named) && one.kept.at < before) all.push_back(one);
     }
     return all;
 }
@@ -167,9 +170,8 @@ Exit purge_kept(const SetAsideArguments& arguments) {
     std::cout << "deletes\n" << render_kept(*doomed) << std::flush;
     for (const KeptVolume& volume : there) {
         Folders folders;
-        for (const Json& one : *doomed)
-            if (one["replica"] == volume.replica.value)
-                folders.emplace_back(one["folder"].get<std::string>());
+        for (const KeptOnReplica& one : *doomed)
+            if (one.replica == volume.replica) folders.emplace_back(one.kept.folder);
         if (folders.empty()) continue;
         if (const auto left = volume.keep_all_but(folders); !left)
             return fail(Exit::failed, left.error());
