@@ -45,7 +45,7 @@ Result<Setup> setup_in(const machine::Layout& layout) {
     return **setup;
 }
 
-Result<ClusterRecord> record_of_target(const Target& target) {
+Result<ClusterRecord> record_of_target(const Remote& target) {
     const auto record =
         QUORATE_TRY(target.cluster() ? kubectl::record_there(*target.cluster())
                                      : machine::read_record(target.home()->record()));
@@ -57,7 +57,7 @@ Result<ClusterRecord> record_of_target(const Target& target) {
 // Reads the volumes and the backup of one cluster. Its copies are deleted with it.
 class SalvageReader {
   public:
-    SalvageReader(const Target& target, ClusterRecord record)
+    SalvageReader(const Remote& target, ClusterRecord record)
         : target_(target),
           record_(std::move(record)),
           scratch_(scratch_path(target.home() ? target.home()->root() : fs::temp_directory_path(),
@@ -180,7 +180,7 @@ class SalvageReader {
             content->revision};
     }
 
-    const Target& target_;
+    const Remote& target_;
     const ClusterRecord record_;
     const Scratch scratch_;
     std::vector<Fork> backup_ancestry_;
@@ -188,7 +188,7 @@ class SalvageReader {
 };
 
 // Prints why a salvage is out of the question, if it is.
-tl::expected<ClusterStatus, Exit> status_without_quorum(Target& target) {
+tl::expected<ClusterStatus, Exit> status_without_quorum(Remote& target) {
     auto status = target.status();
     if (!status) return tl::unexpected(target.print_failure(status.error()));
     const std::string see = "; see " + target.command("status");
@@ -204,9 +204,9 @@ tl::expected<ClusterStatus, Exit> status_without_quorum(Target& target) {
 }
 
 // Calls `act` while the reader's copies exist.
-Exit with_plan(Target& target, const SalvageArguments& arguments,
+Exit with_plan(Remote& target, const SalvageArguments& arguments,
                const std::function<Exit(const SalvagePlan&, const SalvageReader&)>& act) {
-    if (const auto& home = target.home()) {
+    if (const auto* home = target.home()) {
         if (auto machine = must_not_be_in_a_pod(*home, "use kubectl quorate recover"); !machine)
             return fail(Exit::usage, machine.error());
         if (auto owned = must_own(*home); !owned) return fail(Exit::usage, owned.error());
@@ -286,7 +286,7 @@ void add_backup_options(const Verb& verb, SalvageArguments& arguments) {
     add_give_up(verb, arguments.backup.give_up);
 }
 
-Exit print_salvage_plan(Target& target, const SalvageArguments& arguments) {
+Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
     return with_plan(target, arguments, [&](const SalvagePlan& plan, const SalvageReader&) {
         const RankedSource* chosen =
             offered_source(plan.ranking, arguments.use, plan.obstacles.size());
@@ -317,7 +317,7 @@ Exit print_salvage_plan(Target& target, const SalvageArguments& arguments) {
 Exit apply_salvage(const SalvageArguments& arguments) {
     const auto wait = duration_of("--wait", arguments.wait);
     if (!wait) return Exit::usage;
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     if (const auto exit = watch_or_refuse(*target, arguments.token, *wait)) return *exit;
     return with_plan(*target, arguments, [&](const SalvagePlan& plan, const SalvageReader& reader) {

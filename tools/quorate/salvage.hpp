@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
@@ -22,7 +22,7 @@ struct SalvageArguments : TargetArguments {
 void add_backup_options(const Verb& verb, SalvageArguments& arguments);
 
 // Changes nothing. Exit::refused: a member serves, nothing can be read, or no source is offered.
-Exit print_salvage_plan(Target& target, const SalvageArguments& arguments);
+Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments);
 
 // Reads all sources again, and restores the one that has the token. While that restore runs, the
 // command only watches it.

@@ -99,9 +99,9 @@ Exit restore_partially(const RestoreArguments& arguments, bool applies) {
 
 Exit plan(const RestoreArguments& arguments) {
     if (arguments.partial.is_given()) return restore_partially(arguments, false);
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
-    const std::optional<Cluster>& cluster = target->cluster();
+    const Cluster* cluster = target->cluster();
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));
     if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
     const auto member = forwarded_member(*cluster, scratch.path());
@@ -123,7 +123,7 @@ Exit apply(const RestoreArguments& arguments) {
     if (arguments.partial.is_given()) return restore_partially(arguments, true);
     const auto wait = duration_of("--wait", arguments.wait);
     if (!wait) return Exit::usage;
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     if (const auto exit = watch_or_refuse(*target, arguments.token, *wait)) return *exit;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(), "restore"));

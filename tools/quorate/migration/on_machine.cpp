@@ -17,8 +17,8 @@
 #include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
@@ -239,7 +239,7 @@ class RunningCluster final : public MigrationTarget {
     MigrationState& state_;
     const MigrationFiles files_{layout_};
     const ClientSwitch switch_{files_.folder()};
-    Target cluster_{layout_};
+    LocalRemote cluster_{layout_};
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
     Instant closing_at_;  // since boot

@@ -68,7 +68,7 @@ std::string shared_headline(const std::vector<Finding>& alike) {
     return agent::headline_of(first, named(replicas));
 }
 
-std::string next_steps(const std::vector<Finding>& alike, const agent::Prompt& prompt) {
+std::string shared_next_steps(const std::vector<Finding>& alike, const agent::Prompt& prompt) {
     const std::string first = next_step_of(alike.front(), prompt);
     const auto is_same = [&](const Finding& one) { return next_step_of(one, prompt) == first; };
     if (std::ranges::all_of(alike, is_same))
@@ -156,7 +156,7 @@ std::string render_problems(const std::vector<Finding>& problems, const agent::P
                 painted(shared_headline(alike), one.topic == Topic::work ? "33" : "31", colour) +
                 "\n";
         if (!one.doing.empty()) text += "  Quorate: " + one.doing + "\n";
-        text += next_steps(alike, prompt);
+        text += shared_next_steps(alike, prompt);
     }
     return text;
 }

@@ -7,7 +7,7 @@
 
 #include "adapters/api/client.hpp"
 #include "adapters/places/machine/layout.hpp"
-#include "adapters/status/merge.hpp"
+#include "adapters/status/status_json.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::cli {
@@ -17,6 +17,7 @@ using agent::ClusterStatus;
 using agent::MemberReport;
 
 inline constexpr Span ask_deadline = seconds(2);
+inline constexpr Span request_deadline = agent::request_patience + seconds(5);
 
 // The status of every agent that has a socket here and answers. A replica that does not run causes
 // no delay.

@@ -12,7 +12,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/local.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -36,7 +36,7 @@ Exit did_not_come(const Awaited& awaited, const ClusterStatus& status, Span time
 
 }  // namespace
 
-Polling::Polling(const Target& target, Span timeout) : target_(target), timeout_(timeout) {}
+Polling::Polling(const Remote& target, Span timeout) : target_(target), timeout_(timeout) {}
 
 bool Polling::next() {
     if (!began_) {
@@ -45,16 +45,14 @@ bool Polling::next() {
     }
     const Span waited = clock::since_boot() - *began_;
     if (waited >= timeout_ || cluster_has_stopped()) return false;
-    // A short wait must not end a whole period late.
-    const auto pause = std::clamp<std::chrono::microseconds>(
-        std::chrono::microseconds(waited.us / 50), look_period / 10, look_period);
-    std::this_thread::sleep_for(target_.home() ? pause : kubectl_period);
+    // Agents send no events.
+    std::this_thread::sleep_for(std::chrono::microseconds(target_.polling_pause(waited).us));
     return true;
 }
 
 void Polling::restart_timeout() { began_ = clock::since_boot(); }
 
-bool Polling::cluster_has_stopped() const { return target_.home() && !running_up(*target_.home()); }
+bool Polling::cluster_has_stopped() const { return target_.has_stopped(); }
 
 Progress::Progress(std::ostream& steps)
     : steps_(steps), quiet_until_(clock::since_boot() + quiet_for) {}
@@ -102,11 +100,11 @@ bool has_come(const Awaited& awaited, const ClusterStatus& status) {
 }
 
 Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout) {
-    Target target(layout);
+    LocalRemote target(layout);
     return await(target, awaited, timeout);
 }
 
-Exit await(Target& target, const Awaited& awaited, Span timeout) {
+Exit await(Remote& target, const Awaited& awaited, Span timeout) {
     Progress progress(std::cerr);
     Polling polling(target, timeout);
     // An API server that fails for a moment does not end the wait.
@@ -127,8 +125,7 @@ Exit await(Target& target, const Awaited& awaited, Span timeout) {
     }
     if (polling.cluster_has_stopped())
         return fail(Exit::unreachable,
-                    target.home()->root().string() +
-                        ": the cluster is no longer running; start it with quorate up");
+                    target.name() + ": the cluster is no longer running; start it with quorate up");
     return status ? did_not_come(awaited, *status, timeout) : target.print_failure(status.error());
 }
 

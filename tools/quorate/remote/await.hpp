@@ -1,7 +1,6 @@
 // Waits for a state of the whole cluster; shared by `wait` and `scale --wait`.
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <ostream>
 #include <set>
@@ -14,18 +13,14 @@
 
 namespace quorate::cli {
 
-// How often to ask the agents: they send no events.
-inline constexpr std::chrono::milliseconds look_period{200};
-inline constexpr std::chrono::milliseconds kubectl_period{1000};  // starts a kubectl for each pod
-
-class Target;
+class Remote;
 
 // Paces a loop that asks the agents until a deadline.
 //
 //     for (Polling polling(target, timeout); polling.next();) ...
 class Polling {
   public:
-    Polling(const Target& target, Span timeout);
+    Polling(const Remote& target, Span timeout);
     // True at once the first time, and later after a pause. False: the time is over, or
     // cluster_has_stopped().
     bool next();
@@ -33,7 +28,7 @@ class Polling {
     bool cluster_has_stopped() const;  // the `up` of the directory has ended
 
   private:
-    const Target& target_;
+    const Remote& target_;
     Span timeout_;
     std::optional<Instant> began_;
 };
@@ -64,7 +59,7 @@ bool has_come(const Awaited& awaited, const agent::ClusterStatus& status);
 
 // Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended. After a few seconds it prints to stderr what it is waiting for.
-Exit await(Target& target, const Awaited& awaited, Span timeout);
+Exit await(Remote& target, const Awaited& awaited, Span timeout);
 Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout);
 
 }  // namespace quorate::cli

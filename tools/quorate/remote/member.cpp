@@ -28,7 +28,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/local.hpp"
 
 namespace quorate::cli {
 
@@ -40,7 +40,7 @@ constexpr Span stall_max = seconds(10);
 
 // A busy disk makes the only member unready for a moment, which is no reason to refuse a command.
 ClusterStatus after_a_stall(const machine::Layout& layout, ClusterStatus status) {
-    const Target target(layout);
+    const LocalRemote target(layout);
     for (Polling polling(target, stall_max);
          std::ranges::none_of(status.members, agent::serves_quorate) &&
          std::ranges::any_of(status.members, agent::disk_stalls) && polling.next();)

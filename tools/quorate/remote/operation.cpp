@@ -9,7 +9,7 @@
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -30,7 +30,7 @@ std::vector<Ordinal> agents_to_ask(const ClusterStatus& status) {
 }
 
 // Asks one agent after the other until one has answered. Asking twice is asking once.
-Result<void> hand_over(Target& target, const std::function<Result<std::string>(Ordinal)>& ask,
+Result<void> hand_over(Remote& target, const std::function<Result<std::string>(Ordinal)>& ask,
                        const std::function<bool(const OperationReport&)>& has_arrived) {
     const std::string see_status = "; see " + target.command("status");
     std::string silence;
@@ -54,7 +54,7 @@ Result<void> hand_over(Target& target, const std::function<Result<std::string>(O
     return unknown("no agent has confirmed the request (" + silence + ")" + see_status, "");
 }
 
-std::string how_to_go_on(const Target& target) {
+std::string how_to_go_on(const Remote& target) {
     return "the agents go on; to follow: " + target.command("wait", " --for steady") +
            "; to cancel: " + target.command("abort");
 }
@@ -114,7 +114,7 @@ bool has_settled(const Operation& done, const ClusterStatus& status) {
 
 OperationId new_operation_id() { return {random_number() | 1}; }
 
-Exit run_operation(Target& target, const Operation& request, Span timeout) {
+Exit run_operation(Remote& target, const Operation& request, Span timeout) {
     {
         const LastWords words("interrupted; the operation may have begun: see " +
                               target.command("status"));
@@ -124,7 +124,7 @@ Exit run_operation(Target& target, const Operation& request, Span timeout) {
     return watch_operation(target, request.id, timeout);
 }
 
-Result<void> request_operation(Target& target, const Operation& request) {
+Result<void> request_operation(Remote& target, const Operation& request) {
     const std::string text = agent::request_text(request);
     QUORATE_TRY(agent::request_in(text));
     return hand_over(
@@ -132,7 +132,7 @@ Result<void> request_operation(Target& target, const Operation& request) {
         [&](const OperationReport& report) { return report.operation.id == request.id; });
 }
 
-Exit watch_operation(Target& target, OperationId id, Span timeout) {
+Exit watch_operation(Remote& target, OperationId id, Span timeout) {
     const LastWords words("stopped watching; " + how_to_go_on(target));
     Watched watched(id);
     Progress progress(std::cout);
@@ -174,7 +174,7 @@ Exit watch_operation(Target& target, OperationId id, Span timeout) {
     return exit;
 }
 
-Result<std::optional<Operation>> last_operation(Target& target) {
+Result<std::optional<Operation>> last_operation(Remote& target) {
     const ClusterStatus status = QUORATE_TRY(target.status());
     if (status.operation) return std::optional(status.operation->operation);
     if (status.phase == agent::Phase::unknown)
@@ -182,7 +182,7 @@ Result<std::optional<Operation>> last_operation(Target& target) {
     return std::optional<Operation>();
 }
 
-Result<void> cancel_operation(Target& target, OperationId id) {
+Result<void> cancel_operation(Remote& target, OperationId id) {
     return hand_over(
         target, [&](Ordinal agent) { return target.cancel(agent, id); },
         [&](const OperationReport& report) {

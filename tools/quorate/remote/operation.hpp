@@ -14,29 +14,29 @@
 
 namespace quorate::cli {
 
-class Target;
+class Remote;
 
 OperationId new_operation_id();  // random, never 0
 
 // request_operation, then watch_operation. Prints every failure.
-Exit run_operation(Target& target, const Operation& request, Span timeout);
+Exit run_operation(Remote& target, const Operation& request, Span timeout);
 
 // Returns once the request is in the record. When an agent ends meanwhile, asks another. Refused,
 // with the agent's reason: nothing was begun. Unavailable: no agent could be asked, and nothing was
 // begun. Unknown: an agent was asked and has not answered, so the operation may run.
-Result<void> request_operation(Target& target, const Operation& request);
+Result<void> request_operation(Remote& target, const Operation& request);
 
 // Prints each step to stdout. Returns ok when the operation is done and the cluster is steady
 // again, at whatever size; for the restart of one replica, as soon as that is done. Otherwise
 // prints one line and returns `failed`, `cancelled`, `timed_out` (`refused` when the cluster is
 // parked then), or `unreachable` when the `up` of the directory has ended. A timeout or a signal
 // ends only the watching. `timeout` begins anew with each step, such as each restarted replica.
-Exit watch_operation(Target& target, OperationId id, Span timeout);
+Exit watch_operation(Remote& target, OperationId id, Span timeout);
 
 // The operation of the record, also an ended one. nullopt: there has never been one.
-Result<std::optional<Operation>> last_operation(Target& target);
+Result<std::optional<Operation>> last_operation(Remote& target);
 
 // Returns once the operation has ended or is being reverted. Fails as request_operation does.
-Result<void> cancel_operation(Target& target, OperationId id);
+Result<void> cancel_operation(Remote& target, OperationId id);
 
 }  // namespace quorate::cli

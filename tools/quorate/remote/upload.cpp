@@ -92,7 +92,7 @@ Result<void> receive_from_input(const ReceiveArguments& arguments) {
 
 }  // namespace
 
-Result<void> upload_source(const Target& target, const UploadPlace& place, OperationId id,
+Result<void> upload_source(const Remote& target, const UploadPlace& place, OperationId id,
                            const RestorePlan& plan) {
     return target.home() ? write_to_volume(*target.home(), place, id, plan)
                          : send_to_pod(*target.cluster(), place, id, plan);

@@ -4,7 +4,7 @@
 
 #include "adapters/base/result.hpp"
 #include "tools/cli/command_line.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
@@ -16,7 +16,7 @@ struct UploadPlace {
 
 // Through kubectl, the plan's source must be a plain snapshot in a file. Fails as fetch() and
 // agent::check_source() do.
-Result<void> upload_source(const Target& target, const UploadPlace& place, OperationId id,
+Result<void> upload_source(const Remote& target, const UploadPlace& place, OperationId id,
                            const RestorePlan& plan);
 
 void add_restore_receive(const Verb& restore);

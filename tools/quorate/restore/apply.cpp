@@ -52,7 +52,7 @@ std::vector<SeedCandidate> seed_candidates(const ClusterStatus& status) {
     return found;
 }
 
-Result<std::vector<SeedCandidate>> await_seed_candidates(Target& target) {
+Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target) {
     for (Polling polling(target, seed_patience); polling.next();)
         if (const auto status = target.status())
             if (auto found = seed_candidates(*status); !found.empty()) return found;
@@ -61,7 +61,7 @@ Result<std::vector<SeedCandidate>> await_seed_candidates(Target& target) {
 }
 
 // Returns the first replica that had room.
-Result<Ordinal> upload_to_seed(const Target& target, const std::vector<SeedCandidate>& candidates,
+Result<Ordinal> upload_to_seed(const Remote& target, const std::vector<SeedCandidate>& candidates,
                                OperationId id, const RestorePlan& plan) {
     for (const SeedCandidate& one : candidates) {
         std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
@@ -76,12 +76,12 @@ Result<Ordinal> upload_to_seed(const Target& target, const std::vector<SeedCandi
 
 }  // namespace
 
-Result<bool> has_quorum(Target& target) {
+Result<bool> has_quorum(Remote& target) {
     const ClusterStatus status = QUORATE_TRY(target.status());
     return std::ranges::any_of(status.members, agent::serves_clients);
 }
 
-std::optional<Exit> watch_or_refuse(Target& target, const std::string& token, Span timeout) {
+std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Span timeout) {
     const auto status = target.status();
     if (!status) return target.print_failure(status.error());
     if (status->desired == 0U)
@@ -103,7 +103,7 @@ std::optional<Exit> watch_or_refuse(Target& target, const std::string& token, Sp
     return watch_operation(target, last->id, timeout);
 }
 
-Exit apply_restore(Target& target, const RestorePlan& planned, Span timeout) {
+Exit apply_restore(Remote& target, const RestorePlan& planned, Span timeout) {
     const auto candidates = await_seed_candidates(target);
     if (!candidates) return target.print_failure(candidates.error());
     RestorePlan plan = planned;

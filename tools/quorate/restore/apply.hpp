@@ -7,20 +7,20 @@
 #include <string>
 
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
 namespace quorate::cli {
 
 // Whether any member serves clients. Unavailable: the status cannot be read.
-Result<bool> has_quorum(Target& target);
+Result<bool> has_quorum(Remote& target);
 
 // The first step of a command, before it reads the source. Watches the restore of this plan if it
 // is running, and refuses if it is done, another operation runs, or the cluster is paused. nullopt:
 // a restore can be requested.
-std::optional<Exit> watch_or_refuse(Target& target, const std::string& token, Span timeout);
+std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Span timeout);
 
 // The caller has checked the plan's token. `timeout` ends only the watching.
-Exit apply_restore(Target& target, const RestorePlan& plan, Span timeout);
+Exit apply_restore(Remote& target, const RestorePlan& plan, Span timeout);
 
 }  // namespace quorate::cli

@@ -111,7 +111,7 @@ class CaSecret final : public CaStore {
     nlohmann::json secret_;  // with its resourceVersion, so that a later change is a conflict
 };
 
-std::unique_ptr<CaStore> ca_store_of(const Target& target) {
+std::unique_ptr<CaStore> ca_store_of(const Remote& target) {
     if (target.home()) return std::make_unique<CaDirectory>(*target.home());
     return std::make_unique<CaSecret>(*target.cluster());
 }
@@ -121,7 +121,7 @@ const char* title_of_step(CaRollout step) {
                                     : "CA rotation: stop trusting the old CA";
 }
 
-std::string command_for(const Target& target, CaRollout step) {
+std::string command_for(const Remote& target, CaRollout step) {
     return target.command("certificates rotate",
                           step == CaRollout::begin ? " --authority" : " --authority --finish");
 }
@@ -144,7 +144,7 @@ Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority&
 }
 
 // Refuses a second step that would cut clients off. Returns the id of its rollout.
-Result<OperationId> prepare_finish(const Target& target, CaStore& store, pki::Authority ca) {
+Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Authority ca) {
     // An expired CA has cut every client off already, so no client needs time.
     if (pki::has_expired(ca)) {
         QUORATE_TRY(advance_without_restarts(store, new_rollout_id(CaRollout::begin, ca)));
@@ -171,7 +171,7 @@ Result<OperationId> prepare_finish(const Target& target, CaStore& store, pki::Au
     return new_rollout_id(CaRollout::finish, ca);
 }
 
-Exit change_ca(Target& target, CaStore& store, CaRollout step, Span timeout) {
+Exit change_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
     const bool needs_restarts = store.needs_restarts();
     // The record is read before the CA, which only a running rollout changes.
     const auto last = needs_restarts ? last_operation(target) : std::optional<Operation>();
@@ -197,7 +197,7 @@ Exit change_ca(Target& target, CaStore& store, CaRollout step, Span timeout) {
 
 }  // namespace
 
-Exit rotate_ca(Target& target, CaRollout step, Span timeout) {
+Exit rotate_ca(Remote& target, CaRollout step, Span timeout) {
     const std::unique_ptr<CaStore> store = ca_store_of(target);
     if (const Exit exit = change_ca(target, *store, step, timeout); exit != Exit::ok) return exit;
     if (step == CaRollout::finish)

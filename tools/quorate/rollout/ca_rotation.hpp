@@ -10,12 +10,12 @@
 #include <string>
 
 #include "adapters/pki/ca_rotation.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 
 // Prints each step and every failure. `timeout` is that of watch_operation().
-Exit rotate_ca(Target& target, pki::CaRollout step, Span timeout);
+Exit rotate_ca(Remote& target, pki::CaRollout step, Span timeout);
 
 // Reissues the certificates of every pod with the newest CA.
 Result<void> renew_in_pods(const kubectl::Cluster& cluster);

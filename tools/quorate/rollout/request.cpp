@@ -24,7 +24,7 @@ bool has_same_change(const machine::Layout& layout, const Operation& running,
 
 }  // namespace
 
-Exit roll_out(Target& target, const RolloutRequest& request, Span timeout) {
+Exit roll_out(Remote& target, const RolloutRequest& request, Span timeout) {
     Operation operation;
     operation.id = request.id;
     operation.title = request.title;
@@ -54,7 +54,7 @@ Exit roll_out(Target& target, const RolloutRequest& request, Span timeout) {
     return exit;
 }
 
-Exit refuse_beside(const Target& target, const Operation& running) {
+Exit refuse_beside(const Remote& target, const Operation& running) {
     return fail(Exit::refused, "another operation is under way: " + running.title +
                                    "; nothing was changed. Follow it with " +
                                    target.command("wait", " --for steady") +

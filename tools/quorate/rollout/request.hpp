@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/rollout/generations.hpp"
 
 namespace quorate::cli {
@@ -18,10 +18,10 @@ struct RolloutRequest {
 
 // Prints each step and every failure. On a machine it first writes the generation. If an
 // earlier command has asked for the same change, this one watches that rollout.
-Exit roll_out(Target& target, const RolloutRequest& request, Span timeout);
+Exit roll_out(Remote& target, const RolloutRequest& request, Span timeout);
 
 // Prints that this operation must end first.
-Exit refuse_beside(const Target& target, const Operation& running);
+Exit refuse_beside(const Remote& target, const Operation& running);
 
 // No replica of this directory runs or is about to start, so a change needs no restart.
 bool runs_no_replica(const machine::Layout& layout);

@@ -8,7 +8,7 @@
 #include "tools/quorate/pod.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/rollout/ca_rotation.hpp"
 
 namespace quorate::cli {
@@ -96,7 +96,7 @@ Exit list_in_pods(const kubectl::Cluster& cluster, const CertificatesArguments& 
 }
 
 Exit list(const CertificatesArguments& arguments) {
-    const auto target = Target::find(arguments, Target::Needs::files);
+    const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     if (target->cluster()) return list_in_pods(*target->cluster(), arguments);
     const machine::Layout& layout = *target->home();
@@ -123,7 +123,7 @@ Exit list(const CertificatesArguments& arguments) {
 Exit rotate(const CertificatesArguments& arguments) {
     const auto timeout = duration_of(arguments.step_flag(), arguments.step_timeout);
     if (!timeout) return Exit::usage;
-    auto target = Target::find(arguments, Target::Needs::files);
+    auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     const auto step = arguments.finish ? pki::CaRollout::finish : pki::CaRollout::begin;
     if (target->cluster()) {

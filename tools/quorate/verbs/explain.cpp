@@ -4,12 +4,11 @@
 #include <iostream>
 
 #include "adapters/base/json_field.hpp"
-#include "tools/quorate/kubernetes/picture.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -87,7 +86,7 @@ Exit explain_journal(const ExplainArguments& arguments) {
 
 Exit explain(const ExplainArguments& arguments) {
     if (!arguments.journal.empty()) return explain_journal(arguments);
-    const auto target = Target::find(arguments, Target::Needs::files);
+    const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     if (arguments.event && target->replicas().size() != 1)
         return fail(
@@ -108,8 +107,8 @@ Exit explain(const ExplainArguments& arguments) {
     if (target->home() && !any_answered(replies))
         return fail(arguments.event ? Exit::usage : Exit::journal, replies.back().said.error());
     print_decisions(replies, arguments);
-    if (target->cluster() && arguments.output.empty() && !arguments.event)
-        std::cout << render_verdict(target->picture(), target->cluster()->spoken()) << std::flush;
+    if (arguments.output.empty() && !arguments.event)
+        std::cout << target->causes_outside() << std::flush;
     for (const auto& [replica, said] : replies)
         if (!said)
             warn("the journal of " + replica.name +

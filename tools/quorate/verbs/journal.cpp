@@ -15,7 +15,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -76,7 +76,7 @@ Exit fetch_journals(const JournalArguments& arguments) {
     std::error_code error;
     if (!std::filesystem::is_directory(directory, error))
         return fail(Exit::usage, arguments.fetch_to + ": is not a directory; create it first");
-    const auto target = Target::find(arguments, Target::Needs::files);
+    const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     const auto pods = target->replicas();
     if (pods.empty())

@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include "adapters/process/log_file.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -31,7 +31,7 @@ Result<std::string> end_of_log(const std::filesystem::path& path, std::uint32_t 
 }
 
 Exit log(const LogArguments& arguments) {
-    const auto target = Target::find(arguments, Target::Needs::files);
+    const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     if (target->replicas().size() != 1)
         return fail(Exit::usage, "--replica: is required; each replica has its own log");

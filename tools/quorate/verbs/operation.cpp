@@ -6,18 +6,18 @@
 
 #include "adapters/status/operation_report.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
 
 Exit abort_operation(const TargetArguments& arguments) {
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     const auto running = last_operation(*target);
     if (!running) return target->print_failure(running.error());
     if (!*running || has_ended(**running)) {
-        if (const auto& home = target->home())
+        if (const auto* home = target->home())
             if (const auto migration = unfinished_migration(*home);
                 migration && !migration->go_back.empty())
                 return fail(Exit::refused,
@@ -49,7 +49,7 @@ struct RelayArguments : TargetArguments {
 
 // A refusal is an answer, so it goes to stdout, where it cannot be taken for an error of kubectl.
 Exit relay(const RelayArguments& arguments) {
-    const auto target = Target::find(arguments, Target::Needs::agents);
+    const auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     const Ordinal agent{*arguments.replica};
     const auto refusal = arguments.id == 0 ? target->request(agent, arguments.request)

@@ -8,7 +8,7 @@
 #include "core/rules/quorum.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
@@ -28,7 +28,7 @@ bool finds_no_survivor(const Reply& reply) {
 }
 
 // A refusal says more than a missing answer.
-Exit no_agent_did(const Target& target, const std::vector<Reply>& replies) {
+Exit no_agent_did(const Remote& target, const std::vector<Reply>& replies) {
     std::string cause;
     for (const auto& [replica, said] : replies) {
         if (said) continue;
@@ -93,7 +93,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
 }
 
 Exit plan(const RecoverArguments& arguments) {
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
@@ -138,7 +138,7 @@ Exit plan(const RecoverArguments& arguments) {
 // once.
 Exit apply(const RecoverArguments& arguments) {
     if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
-    const auto target = Target::find(arguments, Target::Needs::agents);
+    const auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     const auto replies =
         target->ask({"quorate", "recover", "apply", "--token", arguments.token},

@@ -15,6 +15,7 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/upload.hpp"
 #include "tools/quorate/restore/apply.hpp"
@@ -96,7 +97,7 @@ Exit plan(RestoreArguments arguments) {
         return unusable(fits.error());
     if (member) preview->takes = expected_time(*preview, status.desired.value_or(1));
     RestorePlan& plan = preview->plan;
-    Target target(layout);
+    LocalRemote target(layout);
     plan.without_quorum = !member && has_quorum(target) == false;
     const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
     std::string command;
@@ -131,7 +132,7 @@ Exit apply(const RestoreArguments& arguments) {
                     "the token does not match the latest plan; run quorate restore plan");
     use_remembered_variables(layout, plan->source.place);
     if (is_partial_restore(*plan)) return apply_partial_restore_in(layout, *plan);
-    Target target(layout);
+    LocalRemote target(layout);
     if (const auto exit = watch_or_refuse(target, plan->token, *timeout)) return *exit;
     const auto record = machine::read_record(layout.record());
     if (!record) return fail(Exit::refused, record.error());

@@ -10,6 +10,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
@@ -173,7 +174,7 @@ Exit set_settings(const SetArguments& arguments) {
     if (!after) return fail(Exit::usage, after.error());
     const std::string title = title_of_change(*change);
     if (is_rolling || needs_restart(before->choices, after->choices)) {
-        Target target(layout);
+        LocalRemote target(layout);
         return roll_out(target, {new_operation_id(), title, *change}, *timeout);
     }
     if (auto changed = change_kept_setup(layout, *change); !changed)

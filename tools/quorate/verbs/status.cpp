@@ -1,15 +1,9 @@
 // quorate status: one line for each replica, and the state of the cluster.
-#include <ctime>
 #include <iostream>
 
-#include "adapters/places/machine/desired.hpp"
 #include "adapters/status/status_json.hpp"
-#include "tools/quorate/kubernetes/picture.hpp"
-#include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/json_text.hpp"
-#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -35,39 +29,10 @@ Exit own(const machine::Layout& layout) {
     return Exit::ok;
 }
 
-Exit status_of_pods(const Target& target, const StatusArguments& arguments) {
-    const kubectl::Picture picture = target.picture();
-    if (!printed(arguments, json_of(picture))) {
-        const auto width =
-            arguments.output == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
-        std::cout << render_replicas(picture, width, std::time(nullptr))
-                  << render_verdict(picture, target.cluster()->spoken()) << std::flush;
-    }
-    for (const kubectl::PodReport& pod : picture.pods)
-        if (pod.silent_because.empty()) return Exit::ok;
-    return picture.pods.empty() ? Exit::ok : Exit::unreachable;  // a paused cluster has no pods
-}
-
 Exit status(const StatusArguments& arguments) {
-    const auto target = Target::find(arguments, Target::Needs::agents);
+    const auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
-    if (target->cluster()) return status_of_pods(*target, arguments);
-    const machine::Layout& layout = *target->home();
-    if (arguments.own) return own(layout);
-    const ClusterStatus status = cluster_status(layout);
-    const auto migration = unfinished_migration(layout);
-    if (arguments.output == "json") {
-        nlohmann::json json = json_of(status);
-        json["migration"] = json_of(migration);
-        std::cout << json_lines(json) << std::endl;
-        return Exit::ok;
-    }
-    std::cout << render_status(status, Colour::none) << render(migration);
-    std::cout << std::flush;
-    // The agents keep using the last value that they read.
-    if (const auto desired = machine::read_desired(layout.desired()); !desired)
-        warn(text_of(desired.error()));
-    return Exit::ok;
+    return arguments.own ? own(*target->home()) : target->print_status(arguments);
 }
 
 }  // namespace

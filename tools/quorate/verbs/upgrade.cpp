@@ -5,6 +5,7 @@
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/etcd_binary.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -53,7 +54,7 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto request = plan_upgrade(arguments, layout);
     if (!request) return fail(Exit::usage, request.error());
-    Target target(layout);
+    LocalRemote target(layout);
     return roll_out(target, *request, *timeout);
 }
 

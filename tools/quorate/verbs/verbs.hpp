@@ -10,7 +10,7 @@
 
 namespace quorate::cli {
 
-// How a verb of both programs reaches the agents (target.hpp).
+// How a verb of both programs reaches the agents (remote/remote.hpp).
 enum class Reach { locally, by_kubectl };
 
 void add_up(const Verb& program);

@@ -1,7 +1,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -25,7 +25,7 @@ Exit wait(const WaitArguments& arguments) {
             return fail(Exit::usage, fine.error());
         awaited.replicas = static_cast<std::uint32_t>(*arguments.replicas);
     }
-    auto target = Target::find(arguments, Target::Needs::agents);
+    auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     return await(*target, awaited, *timeout);
 }
