@@ -204,13 +204,14 @@ class RunningCluster final : public MigrationTarget {
         request.epoch = epoch;
         request.title = "migration: restore of " + title;
         request.what = Restore{.seed = Ordinal{0}, .keeps_revisions = true};
-        const AuthStep auth = QUORATE_TRY([&]() -> Result<AuthStep> {
+        const auto stage = [&]() -> Result<AuthStep> {
             const auto staging = QUORATE_TRY(agent::Staging::begin_upload(seed.volume, request.id));
             QUORATE_TRY(write(staging.snapshot()));
             if (stop_requested()) return unavailable("the migration was interrupted", "");
             return staging.commit(seed,
                                   {.title = title, .keeps_revisions = true, .give_up = consent});
-        }());
+        };
+        const AuthStep auth = QUORATE_TRY(stage());
         // Until the restore is done, the cluster may hold either copy.
         state_.revision = repeater_ ? std::max(state_.revision, repeater_->reached()) : Revision{};
         QUORATE_TRY(files_.write_state(state_));
