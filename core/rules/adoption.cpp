@@ -1,17 +1,21 @@
 #include "core/rules/adoption.hpp"
 
 #include "core/facts/evidence.hpp"
+#include "core/rules/identity.hpp"
 #include "core/rules/intent.hpp"
 
 namespace quorate {
 namespace {
 
-// The last start that the record confirms for this replica is the one that stamped this volume.
+// The last start that the record confirms for this replica is the one that stamped this volume. Or
+// the record is from before that start, and the volume was read, so no newer copy will replace it.
 bool record_confirms(const Facts& facts, const VolumeIdentity& volume) {
     const ReplicaEntry* entry = own_entry(facts);
     return entry != nullptr && volume.lineage == facts.record->lineage &&
            volume.epoch == facts.record->epoch && volume.ordinal == facts.settings.self &&
-           volume.nonce.value != 0 && volume.nonce == entry->nonce;
+           volume.nonce.value != 0 &&
+           (volume.nonce == entry->nonce ||
+            (facts.disk && record_is_before_start(*facts.record, volume)));
 }
 
 }  // namespace

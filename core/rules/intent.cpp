@@ -5,6 +5,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/rules/content.hpp"
+#include "core/rules/identity.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/space.hpp"
@@ -14,6 +15,14 @@ namespace {
 
 bool entry_speaks_for_us(const ReplicaEntry& entry) {
     return entry.claim == VolumeClaim::holding || entry.claim == VolumeClaim::wants_admission;
+}
+
+// The record was lost, and another replica has put back its copy, which is from before this start.
+bool record_predates_found_etcd(const Facts& facts) {
+    if (!facts.found_etcd || !facts.found_etcd->identity) return false;
+    const VolumeIdentity& volume = *facts.found_etcd->identity;
+    return volume.lineage == facts.record->lineage && volume.epoch == facts.record->epoch &&
+           record_is_before_start(*facts.record, volume);
 }
 
 MemberHealth health_of(const MemberState& member) {
@@ -163,7 +172,7 @@ bool wants_etcd(const State& state) {
     if (restore_holds_etcd(facts)) return false;
     const ReplicaEntry* entry = own_entry(facts);
     if (entry == nullptr || !entry_speaks_for_us(*entry)) return false;
-    if (entry->nonce != state.volume.nonce) return false;
+    if (entry->nonce != state.volume.nonce && !record_predates_found_etcd(facts)) return false;
     if (!facts.stop_requested) return true;
     // This may be a restart or a removal. To take a removal for a restart would cost the others a
     // voter, so etcd runs on.

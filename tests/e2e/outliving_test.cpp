@@ -128,7 +128,8 @@ TEST_F(Outliving, AnEtcdWhoseVolumeWasReplacedIsNotAdopted) {
 }
 
 TEST_F(Outliving, APlannedStopDoesNotWaitForAWatch) {
-    form({.replicas = 1, .policy = "parallel", .set = {"stop_grace=1m"}});
+    if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.4 does not wait for watches";
+    form({.replicas = 1, .policy = "parallel", .set = {"stop_grace=1m"}, .etcd = "3.6"});
     Process watcher = etcdctl("watch", "watch watched");
     cluster().await("the watch", [&] { return has_watched("before"); });
     const pid_t agent = cluster().agent_pid(0);
@@ -143,7 +144,8 @@ TEST_F(Outliving, APlannedStopDoesNotWaitForAWatch) {
 
 // The removal of the second of two voters needs its vote.
 TEST_F(Outliving, AMemberClosesItsClientPortBeforeAScaleDownRemovesIt) {
-    form({.replicas = 2, .policy = "parallel", .set = {}});
+    if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.4 does not wait for watches";
+    form({.replicas = 2, .policy = "parallel", .set = {}, .etcd = "3.6"});
     cluster().scale(1);
     cluster().await_steady(1);
     cluster().await("its end", [&] { return cluster().processes_of(1).empty(); });

@@ -79,6 +79,15 @@ TEST(Adoption, TheCopyOnTheVolumeStandsInForALostRecord) {
     EXPECT_FALSE(adopted.next.facts.disk) << "the report of a running etcd is soon outdated";
 }
 
+TEST(Adoption, ARecordFromBeforeItsStartDoesNotStopAnAdoptedEtcd) {
+    VolumeIdentity volume = *disk().identity;
+    volume.former = {Nonce{5}};
+    ClusterRecord put_back = record();
+    put_back.replicas[Ordinal{0}].nonce = Nonce{5};
+    ++put_back.revision.value;
+    EXPECT_EQ("", rules_in(observe(reads(found(volume), record()).next, RecordSeen{put_back, {}})));
+}
+
 TEST(Adoption, AnAgentThatStopsEndsAnEtcdThatItCouldNotJudge) {
     EXPECT_EQ("", rules_in(observe(found(), StopRequested{.desired_unread = true})));
     EXPECT_EQ("P12 ", rules_in(observe(found(), StopRequested{})));
