@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -13,10 +14,15 @@ const plannedWorkIsFree = "planned work costs clients nothing"
 
 // Period is the time of one step, until the cluster was steady again.
 type Period struct {
-	step            string
-	from, to        time.Duration
-	mustGoUnnoticed bool
+	step             string
+	from, to         time.Duration
+	mustGoUnnoticed  bool
+	etcdCutsRequests bool // when it stops; etcd 3.4 does (docs/etcd-facts.md#stop)
 }
+
+// The errors of a request that a member had when it stopped.
+var cutByStop = regexp.MustCompile(
+	`missing HTTP content-type|EOF|connection reset|closed the stream|server stopped|code = Canceled`)
 
 func (p Period) contains(moment time.Duration) bool { return p.from <= moment && moment <= p.to }
 
@@ -64,7 +70,9 @@ func checkAvailability(h *History, period Period, v Verdict) string {
 		wasInFlight := func(c leaderChange) bool {
 			return request.Call <= c.to && c.from <= request.Return
 		}
-		if period.mustGoUnnoticed && !slices.ContainsFunc(changes, wasInFlight) {
+		excused := slices.ContainsFunc(changes, wasInFlight) ||
+			period.etcdCutsRequests && cutByStop.MatchString(request.Error)
+		if period.mustGoUnnoticed && !excused {
 			v.add(plannedWorkIsFree, "%s: a %s from %v to %v failed: %s",
 				period.step, request.Kind, request.Call, request.Return, request.Error)
 		}

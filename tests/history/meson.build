@@ -3,7 +3,7 @@
 history = find_program('run')
 test('history', history,
   args: ['-seed', '1', '-plan', 'kill-agents,set,partition@leader,restore'],
-  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
+  env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_HISTORY_ETCD': '3.6'}, depends: quorate,
   suite: 'history', is_parallel: false, timeout: 300)
 test('history-long', history,
   args: ['-seed', '0', '-rounds', '20'],

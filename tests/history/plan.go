@@ -62,6 +62,11 @@ func (s Step) sizeAfter(size int) int {
 	return size
 }
 
+// stopsMembers says whether an operation of the step restarts or removes one.
+func (s Step) stopsMembers(size int) bool {
+	return s.has("upgrade", "set", "rotate-ca") || s.sizeAfter(size) < size
+}
+
 // mustGoUnnoticed says whether a cluster of this size has to serve every request during the step.
 func (s Step) mustGoUnnoticed(size int) bool {
 	if s.has(outages...) || s.has(damages...) || s.has("power-cut", "restore") {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -130,7 +131,8 @@ func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, st
 			}
 		}
 		period := Period{step: step.text, from: r.history.now(),
-			mustGoUnnoticed: step.mustGoUnnoticed(r.size)}
+			mustGoUnnoticed:  step.mustGoUnnoticed(r.size),
+			etcdCutsRequests: step.stopsMembers(r.size) && r.runsEtcd("3.4")}
 		steady = r.playStep(step, rand.New(rand.NewSource(random.Int63())))
 		period.to = r.history.now()
 		periods = append(periods, period)
@@ -139,6 +141,11 @@ func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, st
 		}
 	}
 	return periods, true
+}
+
+func (r *Round) runsEtcd(line string) bool {
+	version := must(exec.Command(r.releases[0], "--version").Output())
+	return strings.HasPrefix(string(version), "etcd Version: "+line+".")
 }
 
 // settle waits until the cluster is steady and its members have the same content.
