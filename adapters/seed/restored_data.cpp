@@ -7,6 +7,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/file_lock.hpp"
 #include "adapters/seed/private_etcd.hpp"
@@ -139,7 +140,7 @@ std::string to_text(const PreparationJob& job) {
 }
 
 Result<PreparationJob> parse_preparation_job(const std::string& text) {
-    const auto json = nlohmann::json::parse(text, nullptr, false);
+    const auto json = parse_json(text);
     try {
         const nlohmann::json& version = json.at("etcd_version");
         const nlohmann::json& former = json.at("former");

@@ -11,6 +11,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/full_disk.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/pki/pki.hpp"
@@ -138,7 +139,7 @@ bool is_staged(const fs::path& folder) { return present(folder / facts_file); }
 Result<StagedSource> read_staged_source(const fs::path& folder) {
     const auto text = QUORATE_TRY(read_file(folder / facts_file));
     if (!text) return refused("is no longer on the volume; repeat the restore", "the snapshot");
-    const auto json = nlohmann::json::parse(*text, nullptr, false);
+    const auto json = parse_json(*text);
     StagedSource source{folder / snapshot_file,
                         folder / changes_file,
                         {text_field(json, "/title"), field(json, "/keeps_revisions") == true,
