@@ -189,6 +189,10 @@ TEST_F(Restore, IsRefusedWhileNoAgentIsMeantToRun) {
     const Ran stopped = apply(token);
     EXPECT_EQ(stopped.status, 3);
     EXPECT_NE(stopped.err.find("quorate up"), std::string::npos) << stopped.err;
+    cluster().use_replicas(1);
+    cluster().start();
+    cluster().await_steady(1);
+    expect_today();
 }
 
 class LongRestore : public Restore {
