@@ -136,8 +136,8 @@ void park(const State& state, Turn<SpaceState>& turn) {
                                      in_mib(quota_of(state.facts.settings)) +
                                      " are in use after compaction";
     turn.next.next_step =
-        "delete unneeded keys and compact (etcdctl del, etcdctl compaction), or raise the "
-        "quota: quorate set quota=" +
+        "delete unneeded keys and compact (etcdctl del, etcdctl compaction), or, for a larger "
+        "quota, run: quorate set quota=" +
         std::to_string((quota_of(state.facts.settings).value >> 20) * 2) + "MiB";
 }
 

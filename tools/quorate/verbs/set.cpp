@@ -21,7 +21,8 @@ namespace {
 
 constexpr const char* set_with_helm =
     "in Kubernetes, settings are values of the chart: helm upgrade RELEASE CHART --reuse-values "
-    "--set quorate.settings.KEY=VALUE; for a larger quota, see kubectl quorate resize --help";
+    "--set quorate.settings.KEY=VALUE; for a larger quota, run kubectl quorate resize --storage "
+    "SIZE, or set --quota-backend-bytes in controlPlane.backingStore.etcd.embedded.extraArgs";
 
 struct SetArguments {
     std::string dir = default_dir();
@@ -145,8 +146,10 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
 std::string title_of_change(const SetupChange& change) {
     std::string title = "set";
     for (const auto& [key, value] : change.values)
-        title +=
-            " " + key + (key == "etcd_arguments" ? "" : "=" + (value.empty() ? "none" : value));
+        if (change.unset.contains(key))
+            title += " --unset " + key;
+        else
+            title += " " + key + (key == "etcd_arguments" ? "" : "=" + value);
     return title;
 }
 
