@@ -31,7 +31,11 @@ bool is_not_committed(const State& state) { return !is_committed(state); }
 std::string start_failure(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.settings.generation_failure.empty()) return facts.settings.generation_failure;
-    if (state.replica.phase == ReplicaPhase::parked) return state.replica.reason;
+    if (state.replica.phase == ReplicaPhase::parked) {
+        // The replica no longer shows this once it is back on its former configuration.
+        const std::string& step = state.replica.next_step;
+        return state.replica.reason + (step.empty() ? "" : " (next step: " + step + ")");
+    }
     if (state.process.failures < failed_starts_max) return {};
     return facts.last_exit ? "etcd exited: " + facts.last_exit->last_line
                            : "etcd cannot be started";
