@@ -42,6 +42,10 @@ TEST_F(Migration, KineOnTheVolumeBecomesAClusterOfThree) {
     EXPECT_NE(cluster().logs(0).find("the migration to etcd is complete"), std::string::npos);
     EXPECT_NE(cluster().must_kubectl({"get", "events"}).find("Migrated"), std::string::npos);
     cluster().must_kubectl({"wait", "--for=condition=quorate/Migrated", "pod/q-0", "--timeout=3m"});
+    EXPECT_NE(cluster()
+                  .must_kubectl({"exec", "q-0", "--", "quorate", "explain", "--last", "1000"})
+                  .find("clients can switch"),
+              std::string::npos);
 }
 
 }  // namespace
