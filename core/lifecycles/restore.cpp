@@ -145,8 +145,18 @@ bool installed_data_is_damaged(const State& state) {
 bool installation_is_due(const State& state) {
     return retry_is_due(state) && !volume_is_in_use(state);
 }
-bool seed_is_back(const State& state) {
-    return !etcd_is_to_stop(state) || !restore_is_committed(state);
+std::string seed_of(const State& state) {
+    return "replica " + std::to_string(running_restore(state.facts)->seed.value);
+}
+std::string step_to_finish(const State& state) {
+    if (!seed_is_scaled_away(state.facts))
+        return "start or repair that replica; to use the old data again, run: quorate abort";
+    return "bring that replica back, or abort the restore; run: quorate scale " +
+           std::to_string(running_restore(state.facts)->seed.value + 1);
+}
+bool reason_is_gone(const State& state) {
+    return !etcd_is_to_stop(state) || !restore_is_committed(state) ||
+           step_to_finish(state) != state.restore.next_step;
 }
 
 using RestoreTurn = Turn<RestoreState>;
@@ -210,9 +220,6 @@ void fail_by_data(const State& state, RestoreTurn& turn) {
 void fail_by_damage(const State& state, RestoreTurn& turn) {
     fail(state, turn, "the restored data is damaged: " + state.facts.disk->fault);
 }
-std::string seed_of(const State& state) {
-    return "replica " + std::to_string(running_restore(state.facts)->seed.value);
-}
 void fail_by_seed(const State& state, RestoreTurn& turn) {
     fail(state, turn, seed_of(state) + ", which was to get the data, is down or was scaled down");
 }
@@ -232,8 +239,7 @@ void fail_by_stops(const State& state, RestoreTurn& turn) {
 void park(const State& state, RestoreTurn& turn) {
     turn.next.reason = turn.detail =
         "a restore has stopped all members, and " + seed_of(state) + " does not finish it";
-    turn.next.next_step =
-        "start or repair that replica; to use the old data again, run: quorate abort";
+    turn.next.next_step = step_to_finish(state);
 }
 
 using namespace lifecycle;
@@ -301,8 +307,8 @@ constexpr Rule<RestoreState> rules[] = {
     {W22,  installing, installation_is_due,        install_data,   installing,
            "the restored data could not be moved in; tries again"},
 
-    {W23,  parked,     seed_is_back,               forget,         idle,
-           "the restore has ended; etcd may start"},
+    {W23,  parked,     reason_is_gone,             forget,         idle,
+           "the restore has ended, or the reason for waiting has changed"},
 };
 // clang-format on
 

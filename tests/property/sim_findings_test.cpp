@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "core/facts/evidence.hpp"
 #include "core/findings.hpp"
 #include "sim/run/run.hpp"
 #include "sim/world/world.hpp"
@@ -20,6 +21,13 @@ namespace {
 
 bool is_ready_in(const World& world, std::uint32_t o) {
     return world.agents[o]->alive() && world.agents[o]->says_ready();
+}
+
+// Then the status shows the restore and its step, and members that are stopped are no finding.
+bool is_being_restored(const World& world) {
+    return std::any_of(world.agents.begin(), world.agents.end(), [](const auto& agent) {
+        return agent->alive() && restore_holds_etcd(agent->state().facts);
+    });
 }
 
 std::vector<Finding> findings_in(const World& world) {
@@ -69,7 +77,7 @@ struct StatusReader final : Onlooker {
     void happened(const World& world, const Happening&) override {
         if (world.kernel.now < next) return;
         next = world.kernel.now + seconds(1);
-        if (world.steady()) return;
+        if (world.steady() || is_being_restored(world)) return;
         ++degraded;
         const std::vector<Finding> findings = findings_in(world);
         if (!findings.empty() && world.store.desired.replicas > 0) keep(world, findings.back());
@@ -109,7 +117,7 @@ bool commands_heal(World& world) {
         if (last.step.find("salvaged") != std::string::npos) return false;  // needs real files
         if (last.command[1] == "scale")
             world.scale(static_cast<std::uint32_t>(std::stoul(last.command[2])));
-        else if (!world.approve_rebuild())
+        else if (last.command[1] == "abort" ? !world.abort_operation(0) : !world.approve_rebuild())
             break;
         if (becomes_steady(world)) return true;
     }
