@@ -37,8 +37,11 @@ std::string start_failure(const State& state) {
         return state.replica.reason + (step.empty() ? "" : " (next step: " + step + ")");
     }
     if (state.process.failures < failed_starts_max) return {};
-    return facts.last_exit ? "etcd exited: " + facts.last_exit->last_line
-                           : "etcd cannot be started";
+    if (!facts.last_exit) return "etcd cannot be started";
+    const ChildExit& exit = *facts.last_exit;
+    if (!exit.last_line.empty()) return "etcd exited: " + exit.last_line;
+    return exit.signal != 0 ? "etcd was killed by signal " + std::to_string(exit.signal)
+                            : "etcd exited with status " + std::to_string(exit.status);
 }
 bool own_start_has_failed(const State& state) {
     return is_open(state) && state.facts.settings.generation == id_of(state) &&

@@ -131,8 +131,6 @@ void Agent::start() {
 void Agent::leave_etcd() {
     if (!alive_) return;
     world_.faults.felt(Fault::leftover);
-    const Pod& pod = world_.pods[self_];
-    if (pod.phase == Pod::Phase::terminating || pod.shadowed) return die();  // with its pod
     alive_ = false;
     ++life_;
     world_.agent_ended(self_);

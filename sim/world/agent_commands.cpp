@@ -269,7 +269,7 @@ struct Agent::Execute {
         done(EtcdSpawned{static_cast<std::int32_t>(agent.life_ * 100 + 1)});
     }
     void operator()(const StopEtcd& body) const {
-        if (body.successor.value != 0 && world.cluster.able_leader() == agent.self_)
+        if (body.successor.value != 0)
             static_cast<void>(world.cluster.move_leader(agent.self_, body.successor));
         world.cluster.stop(agent.self_);
         done();
