@@ -1,5 +1,6 @@
 #include "adapters/status/operation_report.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -40,7 +41,9 @@ void describe_rollout(OperationReport& report, const Rollout& rollout, const Fac
     const std::vector<Ordinal> left = outdated_replicas(facts);
     report.total = rollout.only ? 1 : facts.desired ? facts.desired->replicas : 0;
     report.done = report.total - static_cast<std::uint32_t>(left.size());
-    const std::optional<Ordinal> turn = facts.record->turn;
+    // A replica counts as done a moment before it gives the turn back.
+    std::optional<Ordinal> turn = facts.record->turn;
+    if (turn && std::ranges::count(left, *turn) == 0) turn.reset();
     report.step = turn           ? "restarts " + named({*turn})
                   : left.empty() ? "finishes"
                                  : "restarts the replicas one by one";

@@ -37,7 +37,7 @@ Result<void> hand_over(Remote& target, const std::function<Result<std::string>(O
     std::size_t attempts = 0;
     for (Polling polling(target, handover_patience); polling.next();) {
         const auto status = target.status();
-        if (!status && status.error().kind == FailureKind::refused)
+        if (!status && status.error().kind == FailureKind::refused && attempts == 0)
             return tl::unexpected(status.error());
         if (!status) continue;
         if (status->operation && has_arrived(*status->operation)) return {};
