@@ -60,16 +60,24 @@ Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target) {
         "no agent answers, and a restore needs at least one; see " + target.command("status"), "");
 }
 
-// Returns the first replica that had room.
+// Another replica may not have this problem. A source that cannot be used fails everywhere.
+bool is_fault_of_volume(const Failure& failure) {
+    const std::string uploads = agent::uploads_folder({}).filename();
+    return is_full_disk(failure) ||
+           (!lacks_consent(failure) && text_of(failure).find(uploads) != std::string::npos);
+}
+
+// Returns the first replica that could take it.
 Result<Ordinal> upload_to_seed(const Remote& target, const std::vector<SeedCandidate>& candidates,
                                OperationId id, const RestorePlan& plan) {
     for (const SeedCandidate& one : candidates) {
         std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
         const auto sent = upload_source(target, one.place, id, plan);
         if (sent) return one.place.seed;
-        if (!is_full_disk(sent.error()) || &one == &candidates.back())
+        if (!is_fault_of_volume(sent.error()) || &one == &candidates.back())
             return tl::unexpected(sent.error());
-        std::cout << "replica " << one.place.seed.value << " has no room for it" << std::endl;
+        std::cout << "replica " << one.place.seed.value << " cannot take it: " << sent.error().what
+                  << std::endl;
     }
     return unavailable("no replica can take the snapshot", "");
 }
