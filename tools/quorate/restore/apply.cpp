@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/base/full_disk.hpp"
+#include "adapters/seed/consent.hpp"
 #include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
