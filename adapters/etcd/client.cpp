@@ -274,7 +274,12 @@ MemberStatus Client::status(Span deadline) {
     const auto until = deadline_after(deadline);
     const auto answer = call(*wire_->link, methods::status, {}, until);
     const auto* response = std::get_if<pb::StatusResponse>(&answer);
-    if (response == nullptr) return {};
+    if (response == nullptr) {
+        // Without TLS, etcd 3.6 denies even this call. Such a member may well serve its clients.
+        MemberStatus unknown_member;
+        unknown_member.refuses_agents = refuses_user(answer);
+        return unknown_member;
+    }
     MemberStatus member = from_wire(*response);
     // A learner does not serve linearizable reads.
     if (member.learner) return member;

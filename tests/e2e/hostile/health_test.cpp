@@ -339,7 +339,8 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
     expect_not_ready(2);
     const std::string waited =
         cluster().command({"wait", "--for", "steady", "--timeout", "3s"}).err;
-    EXPECT_LT(waited.find("disk is not responding"), waited.find("not steady after")) << waited;
+    for (const char* words : {"waits for replica 2 to be healthy", "disk is not responding"})
+        EXPECT_NE(waited.find(words), std::string::npos) << waited;
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     cluster().await_steady(3);
 }
