@@ -73,20 +73,21 @@ class OutboxChecks : public testing::Test {
     Members members_{
         settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, std::nullopt, std::nullopt};
     Prober prober_{loop_, tasks_, members_, settings_, [](const Observation&) {}};
-    Outbox outbox_{loop_,
-                   config_,
-                   settings_,
-                   store_,
-                   tasks_,
-                   members_,
-                   prober_,
-                   {[this](const Observation& seen) {
-                        if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
-                    },
-                    [](Instant) {}, [](const std::string&) {}, [](const std::vector<Ordinal>&) {},
-                    [this] { return std::optional(assumed_); },
-                    [](const std::function<void()>& then) { then(); }, [](const std::string&) {},
-                    [](bool) {}}};
+    Outbox outbox_{
+        loop_,
+        config_,
+        settings_,
+        store_,
+        tasks_,
+        members_,
+        prober_,
+        {[this](const Observation& seen) {
+             if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
+         },
+         [](Instant) {}, [](const std::string&) {}, [](const std::vector<Ordinal>&) {},
+         [this] { return std::optional(assumed_); }, [] { return std::optional<ClusterRecord>(); },
+         [](const std::function<void()>& then) { then(); }, [](const std::string&) {},
+         [](bool) {}}};
     std::optional<CommandEnded> outcome_;
     std::uint64_t last_ = 0;
 };

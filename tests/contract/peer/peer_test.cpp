@@ -189,7 +189,7 @@ struct Peer : testing::TestWithParam<Over> {
             port != nullptr
                 ? stream_protocol::endpoint(boost::asio::ip::tcp::endpoint(
                       boost::asio::ip::address_v4::loopback(), port->number))
-                : stream_protocol::endpoint(boost::asio::machine::stream_protocol::endpoint(
+                : stream_protocol::endpoint(boost::asio::local::stream_protocol::endpoint(
                       std::get<UnixSocket>(*address).path.string()));
         for (std::size_t i = 0; i < count; ++i) {
             idle.emplace_back(idle_loop).connect(to);
