@@ -42,6 +42,7 @@ inline const ParkedCase parked_cases[] = {
          state.facts.disk_unread = {"no such device", 1};
      }},
     {ParkedBy::record, false, [](State& state) { state.facts.record_unreadable = "not a record"; }},
+    {ParkedBy::operation, false, [](State& state) { park(state.rollout); }},
     {ParkedBy::release, true, [](State& state) { state.facts.halted_because = "event type 99"; }},
 };
 

@@ -207,7 +207,9 @@ TEST(WireRecord, ReadsAsPeopleExpect) {
     "minor": 6,
     "patch": 11
    },
-   "answers": "0"
+   "answers": "0",
+   "ready_for": "0",
+   "generation": "0"
   }
  ],
  "fence": "0",
