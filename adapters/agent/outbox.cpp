@@ -353,8 +353,9 @@ struct Outbox::Execute {
     void under_lease(Ordinal via, Fence fence, Ask ask) const {
         auto* self = &box;
         const Instant given_up =
-            clock::since_boot() +
-            (changes_membership(command.body) ? membership_change_is_sent_within : deadline);
+            clock::since_boot() + (changes_membership(command.body)
+                                       ? std::min(deadline, membership_change_is_sent_within)
+                                       : deadline);
         box.on_worker(
             command, [self, fence, ask, given_up, client = box.members_.client(via)](CommandId id) {
                 if (!self->still_fenced(fence)) return without_lease(id);

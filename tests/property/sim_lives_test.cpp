@@ -3,6 +3,9 @@
 // does happen in some life.
 #include <gtest/gtest.h>
 
+#include <iostream>
+#include <utility>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -124,10 +127,16 @@ TEST(Lives, MeetEveryRuleEveryRareTruthAndEveryFaultOfTheHost) {
     std::vector<std::string> seeds;
     for (std::uint64_t seed = number_of_lives() + 1; seed <= 12'000; ++seed)
         seeds.push_back(std::to_string(seed));
-    test::search_lives(test::variable("QUORATE_COVERING_SEEDS"), seeds,
-                       missing_in(lived, waivers).size(), [&](const std::string& seed) {
+    std::vector<std::string> missing = missing_in(lived, waivers);
+    test::search_lives(test::variable("QUORATE_COVERING_SEEDS"), seeds, missing.size(),
+                       [&](const std::string& seed) {
                            lived.live(std::stoull(seed));
-                           return missing_in(lived, waivers).size();
+                           const auto left = missing_in(lived, waivers);
+                           // A search can take minutes, so it shows what it still looks for.
+                           if (left != std::exchange(missing, left))
+                               std::cout << "after seed " << seed << ": "
+                                         << testing::PrintToString(left) << std::endl;
+                           return left.size();
                        });
     EXPECT_EQ(std::vector<std::string>{}, missing_in(lived, waivers));
 }
