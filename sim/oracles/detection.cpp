@@ -4,6 +4,7 @@
 
 #include "core/base/mix.hpp"
 #include "core/explain.hpp"
+#include "core/facts/evidence.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -74,7 +75,9 @@ void Detection::look_at_alarm(std::uint8_t o) {
 // the volume again before it parks again (R26, X04). That takes time; claiming the volume does not.
 void Detection::look_at_volume(std::uint8_t o) {
     const Agent& agent = *world_.agents[o];
-    const bool shows = world_.oracles.is_amnesiac(o) && sees(o) && reads_the_store(o);
+    // While a restore keeps etcd stopped, the volume is neither judged nor used.
+    const bool shows = world_.oracles.is_amnesiac(o) && sees(o) && reads_the_store(o) &&
+                       !restore_holds_etcd(agent.state().facts);
     std::uint64_t of = 0;
     if (shows) of = mix(world_.cluster.data(o)->id.value, agent.life());
     if (shows) ++findings_.counts.amnesiacs;
