@@ -29,6 +29,8 @@ core_rules = static_library('core_rules',
 boost = dependency('boost', version: '>= 1.81', include_type: 'system')
 # Not with clang: it refuses a precompiled header from ccache, because the files are newer.
 gcc = compiler.get_id() == 'gcc'
+# Without debug information: it spells out each function that MSM inlines with its whole table, which
+# made the program a gigabyte. Backtraces still name the conditions and actions.
 core_lifecycles = static_library('core_lifecycles',
   'lifecycles/alarm.cpp', 'lifecycles/lease.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
   'lifecycles/process.cpp', 'lifecycles/membership_change.cpp', 'lifecycles/replica.cpp', 'lifecycles/space.cpp',
@@ -36,7 +38,7 @@ core_lifecycles = static_library('core_lifecycles',
   'lifecycles/request.cpp', 'lifecycles/restart.cpp', 'lifecycles/restore.cpp', 'lifecycles/rollout.cpp',
   include_directories: root, link_with: core_rules, dependencies: boost,
   cpp_pch: gcc ? 'lifecycles/precompiled.hpp' : [],
-  cpp_args: ['-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])
+  cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, cpp_args: '-fno-exceptions')
 
