@@ -1,6 +1,6 @@
 // The backup as one agent sees it. Every agent reads the backup's settings again each second. The
 // agent that the core chooses (core/lifecycles/backup.cpp) runs `quorate snapshot follow` with
-// them, starts it again when they change, and judges its reports (core/rules/backup_health.hpp).
+// them, starts it again when they change, and judges its reports (core/rules/backup/health.hpp).
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "adapters/backup/snapshot.hpp"
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 
 namespace quorate::revisions {
 

@@ -8,7 +8,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/revisions/kube_object.hpp"
-#include "core/rules/deletion.hpp"
+#include "core/rules/backup/deletion.hpp"
 
 namespace quorate::revisions {
 namespace {

@@ -1,5 +1,5 @@
 // Finds the state before a deletion in a backup. This file reads the history of the keys;
-// core/rules/deletion.hpp decides where their deletion began.
+// core/rules/backup/deletion.hpp decides where their deletion began.
 #pragma once
 
 #include <filesystem>

@@ -1,11 +1,11 @@
 // The rules of a retention as a person writes them. What they keep is decided in
-// core/rules/backup_retention.hpp.
+// core/rules/backup/retention.hpp.
 #pragma once
 
 #include <string_view>
 
 #include "adapters/base/result.hpp"
-#include "core/rules/backup_retention.hpp"
+#include "core/rules/backup/retention.hpp"
 
 namespace quorate::revisions {
 

@@ -16,7 +16,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 
 namespace quorate::revisions {
 namespace {

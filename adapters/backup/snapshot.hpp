@@ -18,7 +18,7 @@
 #include "adapters/revisions/content.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
-#include "core/rules/backup_retention.hpp"
+#include "core/rules/backup/retention.hpp"
 
 namespace quorate::revisions {
 
@@ -28,7 +28,7 @@ struct Origin {
     Epoch epoch;
     std::string member;
     std::string etcd_version;
-    ClusterId etcd_cluster = {};  // names the timeline (core/rules/stored_backup.hpp)
+    ClusterId etcd_cluster = {};  // names the timeline (core/rules/backup/stored_backup.hpp)
     std::string name = {};        // of the cluster: NAMESPACE/NAME, HOST:DIRECTORY, or a URL
 };
 

@@ -15,8 +15,8 @@
 #include "adapters/etcd/client.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/change.hpp"
-#include "core/rules/backup_choice.hpp"
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 
 namespace quorate::revisions {
 

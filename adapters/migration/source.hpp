@@ -12,7 +12,7 @@
 #include "adapters/revisions/change.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate::migration {
 

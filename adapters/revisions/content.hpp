@@ -14,7 +14,7 @@
 #include "adapters/revisions/log_hash.hpp"
 #include "adapters/revisions/users.hpp"
 #include "core/base/ids.hpp"
-#include "core/rules/stored_backup.hpp"
+#include "core/rules/backup/stored_backup.hpp"
 
 namespace quorate::revisions {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 
 namespace quorate::revisions {
 

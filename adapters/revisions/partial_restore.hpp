@@ -1,6 +1,6 @@
 // Reads some keys from a snapshot and writes them into a running cluster, as
-// core/rules/partial_restore.hpp decides. Each write is a compare-and-swap, so no client's write is
-// lost, and a restore that was interrupted can be repeated.
+// core/rules/backup/partial_restore.hpp decides. Each write is a compare-and-swap, so no client's
+// write is lost, and a restore that was interrupted can be repeated.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 
 namespace quorate::revisions {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "core/rules/authentication.hpp"
+#include "core/rules/backup/authentication.hpp"
 
 namespace quorate::revisions {
 

@@ -1,12 +1,12 @@
 // The line with which a restore or a migration stops when it would lose something that no person
-// has agreed to lose (core/rules/losses.hpp).
+// has agreed to lose (core/rules/backup/losses.hpp).
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate {
 

@@ -14,7 +14,7 @@
 #include "adapters/revisions/compact.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
-#include "core/rules/authentication.hpp"
+#include "core/rules/backup/authentication.hpp"
 
 namespace quorate::agent {
 

@@ -11,7 +11,7 @@
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
 #include "adapters/seed/private_etcd.hpp"
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 
 namespace quorate::agent {
 namespace {

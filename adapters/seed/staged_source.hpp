@@ -20,9 +20,9 @@
 #include "adapters/base/result.hpp"
 #include "adapters/disk/volume.hpp"
 #include "core/base/ids.hpp"
-#include "core/rules/authentication.hpp"
-#include "core/rules/backup_choice.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/authentication.hpp"
+#include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate::agent {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/findings.hpp"
-#include "core/rules/backup_health.hpp"
+#include "core/rules/backup/health.hpp"
 
 namespace quorate::agent {
 

@@ -1,7 +1,7 @@
 #include "core/lifecycles/backup_run.hpp"
 
 #include "core/lifecycles/table.hpp"
-#include "core/rules/backup_results.hpp"
+#include "core/rules/backup/results.hpp"
 
 namespace quorate {
 namespace {

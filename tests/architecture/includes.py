@@ -114,14 +114,20 @@ def may_include(folder, target):
     return target in ARROWS.get(folder, [])
 
 
+def folder_of(path):
+    """The rules of backups are kept apart for the reader, and have the arrows of all rules."""
+    folder = str(Path(path).parent)
+    return "core/rules" if folder == "core/rules/backup" else folder
+
+
 def problems_in(path, text):
     path = str(path)
-    folder = str(Path(path).parent)
+    folder = folder_of(path)
     known = folder in ARROWS or any(folder == p or folder.startswith(p + "/") for p, _ in WIDE)
     if not known:
         yield f"{path}: folder {folder} has no arrows yet; add it to tests/architecture/includes.py"
     for system, name in source.includes(text):
-        target = str(Path(name).parent)
+        target = folder_of(name)
         if not system and name.split("/")[0] in source.FOLDERS and not may_include(folder, target):
             yield f"{path}: {folder} may not include {name}"
         if system and is_pure(folder) and "/" not in name:

@@ -47,7 +47,7 @@ endforeach
 core_mutated = static_library('core_mutated', core_copies,
   '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
   '../../core/rules/recovery_table.cpp', '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
-  '../../core/rules/waking.cpp', '../../core/rules/backup_results.cpp', '../../core/rules/operations.cpp',
+  '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp', '../../core/rules/operations.cpp',
   '../../core/rules/adoption.cpp',
   include_directories: root, override_options: together, cpp_args: ['-fno-exceptions', together_args],
   build_by_default: false)

@@ -9,8 +9,8 @@
 #include <random>
 #include <set>
 
-#include "core/rules/backup_choice.hpp"
-#include "core/rules/backup_retention.hpp"
+#include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/retention.hpp"
 #include "tests/property/law.hpp"
 
 namespace quorate::backup_history_laws {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "core/rules/salvage_ranking.hpp"
+#include "core/rules/backup/salvage_ranking.hpp"
 #include "tests/property/law.hpp"
 
 namespace quorate {

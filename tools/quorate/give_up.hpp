@@ -1,4 +1,4 @@
-// The option --give-up, by which a person agrees to a loss (core/rules/losses.hpp).
+// The option --give-up, by which a person agrees to a loss (core/rules/backup/losses.hpp).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Deletes from a store what the rules of the core let go (core/rules/backup_retention.hpp), and
+// Deletes from a store what the rules of the core let go (core/rules/backup/retention.hpp), and
 // prints each deletion.
 #pragma once
 

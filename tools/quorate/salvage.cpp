@@ -16,7 +16,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_setup.hpp"

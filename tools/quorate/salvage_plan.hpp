@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "adapters/status/merge.hpp"
-#include "core/rules/losses.hpp"
-#include "core/rules/salvage_ranking.hpp"
+#include "core/rules/backup/losses.hpp"
+#include "core/rules/backup/salvage_ranking.hpp"
 #include "tools/quorate/volume_survey.hpp"
 
 namespace quorate::cli {

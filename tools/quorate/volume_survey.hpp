@@ -11,7 +11,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/disk/volume.hpp"
-#include "core/rules/salvage_ranking.hpp"
+#include "core/rules/backup/salvage_ranking.hpp"
 #include "tools/cli/etcd_binary.hpp"
 
 namespace quorate::cli {

@@ -10,7 +10,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "core/base/ids.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate::revisions {
 

@@ -14,7 +14,7 @@
 #include "adapters/places/machine/layout.hpp"
 #include "core/base/ids.hpp"
 #include "core/engine/migration.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate::cli {
 

@@ -14,7 +14,7 @@
 #include "adapters/etcd/v2_keys.hpp"
 #include "adapters/places/machine/layout.hpp"
 #include "adapters/status/merge.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate::cli {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/member.hpp"

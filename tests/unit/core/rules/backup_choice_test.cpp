@@ -2,8 +2,8 @@
 // each names its owner, its revision, and how far the changes after it reach.
 #include <gtest/gtest.h>
 
-#include "core/rules/backup_choice.hpp"
-#include "core/rules/backup_retention.hpp"
+#include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/retention.hpp"
 
 namespace quorate::backup_choice_test {
 namespace {

@@ -1,7 +1,7 @@
 // When a backup counts as failing or behind.
 #include <gtest/gtest.h>
 
-#include "core/rules/backup_health.hpp"
+#include "core/rules/backup/health.hpp"
 
 namespace quorate::test::health_of_backup {
 

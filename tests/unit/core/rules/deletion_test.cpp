@@ -5,7 +5,7 @@
 
 #include <sstream>
 
-#include "core/rules/deletion.hpp"
+#include "core/rules/backup/deletion.hpp"
 
 namespace quorate {
 namespace {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "core/rules/authentication.hpp"
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/authentication.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate {
 namespace {

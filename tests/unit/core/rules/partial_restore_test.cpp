@@ -1,7 +1,7 @@
 // Which keys a partial restore writes, and in which order.
 #include <gtest/gtest.h>
 
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 
 namespace quorate {
 namespace {

@@ -1,7 +1,7 @@
 // Which of the sources that are left comes first, and which data counts at all.
 #include <gtest/gtest.h>
 
-#include "core/rules/salvage_ranking.hpp"
+#include "core/rules/backup/salvage_ranking.hpp"
 
 namespace quorate {
 namespace {

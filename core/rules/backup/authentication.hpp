@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 namespace quorate {
 

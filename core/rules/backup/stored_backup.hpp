@@ -1,5 +1,5 @@
-// What a store of backups holds, as values. The rules that choose a backup (backup_choice.hpp) and
-// that delete one (backup_retention.hpp) read nothing else.
+// What a store of backups holds, as values. The rules that choose a backup (choice.hpp) and
+// that delete one (retention.hpp) read nothing else.
 //
 // A cluster's past is a tree of timelines. The first begins when the cluster is formed; each
 // restore and each rebuild begins another one, at a revision of its parent. etcd gets a new cluster

@@ -1,4 +1,4 @@
-#include "core/rules/salvage_ranking.hpp"
+#include "core/rules/backup/salvage_ranking.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,4 +1,4 @@
-#include "core/rules/authentication.hpp"
+#include "core/rules/backup/authentication.hpp"
 
 namespace quorate {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/rules/stored_backup.hpp"
+#include "core/rules/backup/stored_backup.hpp"
 
 namespace quorate {
 

@@ -1,4 +1,4 @@
-#include "core/rules/deletion.hpp"
+#include "core/rules/backup/deletion.hpp"
 
 #include <algorithm>
 #include <map>

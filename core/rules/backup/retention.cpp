@@ -1,9 +1,9 @@
-#include "core/rules/backup_retention.hpp"
+#include "core/rules/backup/retention.hpp"
 
 #include <algorithm>
 #include <tuple>
 
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 
 namespace quorate {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/rules/losses.hpp"
+#include "core/rules/backup/losses.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/rules/partial_restore.hpp"
+#include "core/rules/backup/partial_restore.hpp"
 
 #include <algorithm>
 #include <tuple>

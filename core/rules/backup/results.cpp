@@ -1,4 +1,4 @@
-#include "core/rules/backup_results.hpp"
+#include "core/rules/backup/results.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/rules/backup_choice.hpp"
+#include "core/rules/backup/choice.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,4 +1,4 @@
-#include "core/rules/backup_health.hpp"
+#include "core/rules/backup/health.hpp"
 
 namespace quorate {
 

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/rules/stored_backup.hpp"
+#include "core/rules/backup/stored_backup.hpp"
 
 namespace quorate {
 
