@@ -25,7 +25,7 @@
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/log/log.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/process/open_files.hpp"
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"

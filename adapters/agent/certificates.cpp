@@ -53,7 +53,7 @@ CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<s
     return spec;
 }
 
-// Another cluster's file, or one from before the authority was replaced.
+// Another cluster's file, or one from before the CA was replaced.
 static bool ca_is_foreign(const std::filesystem::path& dir) {
     const auto listed = pki::list(dir);
     return listed && std::any_of(listed->begin(), listed->end(), [](const pki::Listed& one) {
@@ -62,7 +62,7 @@ static bool ca_is_foreign(const std::filesystem::path& dir) {
 }
 
 static pki::Stage ca_stage_in(const std::filesystem::path& dir) {
-    const auto ca = pki::read_authority(dir);
+    const auto ca = pki::read_ca(dir);
     return ca && *ca ? pki::stage_of(**ca) : pki::Stage::settled;
 }
 
@@ -197,16 +197,16 @@ std::string Certificates::warning() const {
     if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
     const Instant end = first->second.end;
     const bool expired = end <= wall;
-    // The others end with their authority at the latest, and no agent replaces the authority.
-    const auto authority = found_.find("ca");
-    const bool by_authority = authority != found_.end() && authority->second.end <= end;
-    const std::string what = "certificate " + (by_authority ? "ca" : first->first) + ".crt " +
+    // The others end with their CA at the latest, and no agent replaces the CA.
+    const auto ca = found_.find("ca");
+    const bool by_ca = ca != found_.end() && ca->second.end <= end;
+    const std::string what = "certificate " + (by_ca ? "ca" : first->first) + ".crt " +
                              (expired ? "expired " : "expires ") + utc_text(end);
-    if (by_authority && expired)
+    if (by_ca && expired)
         return what +
                "; stop all replicas, replace the CA with quorate certificates rotate --authority "
                "--finish, and start them again";
-    if (by_authority) return what + "; replace the CA: quorate certificates rotate --authority";
+    if (by_ca) return what + "; replace the CA: quorate certificates rotate --authority";
     return complained_.empty() ? what + "; it is being renewed"
                                : what + "; renewal failed: " + complained_;
 }

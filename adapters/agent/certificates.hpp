@@ -16,7 +16,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/log/log.hpp"
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/problem.hpp"
 #include "core/base/ids.hpp"

@@ -10,7 +10,7 @@
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/etcd_arguments.hpp"
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/seed/rebuild.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/needs.hpp"

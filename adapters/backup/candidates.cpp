@@ -6,7 +6,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/revisions/record.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 constexpr std::size_t candidates_shown_max = 10;
@@ -26,10 +26,10 @@ std::string keys_at_end(store::ObjectStore& store, const Manifest& snapshot,
     const auto see = [&](const etcd::Change& change) {
         if (change.revision <= counted) return;
         if (change.deletes) --count;
-        if (!change.deletes && version_of(change.record) == 1) ++count;
+        if (!change.deletes && revisions::version_of(change.record) == 1) ++count;
     };
     for (const Piece& piece : pieces) {
-        LeaseTimes ignored;
+        revisions::LeaseTimes ignored;
         if (pieces.size() > pieces_counted_max ||
             !read_piece(store, piece, private_key, see, ignored))
             return in_keys(static_cast<std::int64_t>(snapshot.content.keys)) + " and " +
@@ -135,4 +135,4 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
     return all;
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

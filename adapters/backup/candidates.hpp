@@ -10,7 +10,7 @@
 #include "adapters/backup/snapshot.hpp"
 #include "core/rules/backup/choice.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // `candidates`: indexes of `listed.snapshots`. Reads the changes after each snapshot to count the
 // keys, unless they are many or `private_key` does not decrypt them.
@@ -22,4 +22,4 @@ std::string describe_candidates(store::ObjectStore& store, const Listed& listed,
 std::string describe(const Undecided& undecided, store::ObjectStore& store, const Listed& listed,
                      const BackupRequest& request, const std::filesystem::path& private_key);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -10,21 +10,22 @@
 #include "adapters/revisions/kube_object.hpp"
 #include "core/rules/backup/deletion.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 namespace fs = std::filesystem;
 
-KeyVersion key_version(const RecordKey& key, std::string_view record, Instant at) {
-    KeyVersion version{.key = std::string(user_key(record)), .revision = Revision{key.place.main}};
+KeyVersion key_version(const revisions::RecordKey& key, std::string_view record, Instant at) {
+    KeyVersion version{.key = std::string(revisions::user_key(record)),
+                       .revision = Revision{key.place.main}};
     version.at = at;
     if (key.deletes) return version;
-    const std::string_view value = user_value(record);
-    const auto object = read_kube_object(value);
+    const std::string_view value = revisions::user_value(record);
+    const auto object = revisions::read_kube_object(value);
     version.state = object && object->is_terminating ? KeyState::terminating : KeyState::live;
     version.digest = disk::fnv1a64(value);
-    version.has_lease = lease_of(record) != 0;
-    version.is_opaque = is_opaque_kube_value(value);
+    version.has_lease = revisions::lease_of(record) != 0;
+    version.is_opaque = revisions::is_opaque_kube_value(value);
     return version;
 }
 
@@ -76,9 +77,10 @@ struct DeletionSearch {
         QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
         std::map<std::string, KeyVersion> newest;
         const auto walked = disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
-            if (record.bucket != "key" || !selects(wanted, user_key(record.value))) return;
-            newest[std::string(user_key(record.value))] =
-                key_version(RecordKey(record.key), record.value, snapshot.taken_at);
+            if (record.bucket != "key" || !selects(wanted, revisions::user_key(record.value)))
+                return;
+            newest[std::string(revisions::user_key(record.value))] =
+                key_version(revisions::RecordKey(record.key), record.value, snapshot.taken_at);
         });
         if (!walked) return tl::unexpected(walked.error());
         for (auto& [key, version] : newest)
@@ -89,9 +91,9 @@ struct DeletionSearch {
                 if (change.revision > reached && change.revision <= stretch.revision &&
                     selects(wanted, change.key))
                     history.changes.push_back(
-                        key_version(key_of(change), change.record, piece.complete_at));
+                        key_version(revisions::key_of(change), change.record, piece.complete_at));
             };
-            LeaseTimes ignored;
+            revisions::LeaseTimes ignored;
             QUORATE_TRY(read_piece(store, piece, private_key, see, ignored));
             reached = piece.last;  // the next piece may repeat some of these revisions
         }
@@ -212,4 +214,4 @@ Failure no_deletion(const Moment& moment, const Point& newest) {
             "the store"};
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -11,7 +11,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/object_store/object_store.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // The keys whose deletion `moment` means, in the order in which they are tried. A name of unknown
 // kind is a prefix if it ends with a slash; otherwise it is a key first, and a prefix second. For a
@@ -35,4 +35,4 @@ Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
 // The refusal for a store in which `before_deletion` found nothing. `newest`: its newest state.
 Failure no_deletion(const Moment& moment, const Point& newest);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -8,7 +8,7 @@
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 using Json = nlohmann::json;
@@ -202,4 +202,4 @@ std::vector<Fork> ancestry_in(const std::string& record, const Lineage& lineage,
     return parse_ancestry(dump_of(json["parents"]));
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

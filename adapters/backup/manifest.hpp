@@ -7,7 +7,7 @@
 
 #include "adapters/backup/snapshot.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 std::string manifest_object(const std::string& snapshot);  // its name
 
@@ -29,4 +29,4 @@ std::string ancestry_record(const Lineage& lineage, Epoch epoch, const std::vect
 // Empty: the record is damaged, or is of another timeline because another tool moved the data.
 std::vector<Fork> ancestry_in(const std::string& record, const Lineage& lineage, Epoch epoch);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

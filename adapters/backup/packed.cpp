@@ -7,7 +7,7 @@
 #include "adapters/object_store/packing.hpp"
 #include "adapters/object_store/program_filter.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 // A skippable frame (RFC 8878, 3.1.2) of 64 bytes.
@@ -137,4 +137,4 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     return {};
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -13,7 +13,7 @@
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/signing_key.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // As it lies in the store.
 struct Stored {
@@ -42,4 +42,4 @@ struct Packed {
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -5,7 +5,7 @@
 
 #include "adapters/base/units.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 constexpr std::pair<const char*, std::uint32_t Retention::*> counts[] = {
@@ -53,4 +53,4 @@ Result<Retention> parse_retention(std::string_view text) {
     return keep;
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -13,7 +13,7 @@
 #include "adapters/base/units.hpp"
 #include "adapters/disk/checksum.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 struct Shorthand {
@@ -172,4 +172,4 @@ Span delay_of(const Schedule& schedule, const Lineage& cluster) {
     return seconds(static_cast<std::int64_t>(disk::fnv1a64(cluster.value) % delay_max));
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

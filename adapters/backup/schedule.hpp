@@ -9,7 +9,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // So long after the last snapshot, or at every minute that the fields of cron name. Each field has
 // a bit for each of its numbers.
@@ -38,4 +38,4 @@ Instant next_time(const Schedule& schedule, Instant after);
 // their store at once.
 Span delay_of(const Schedule& schedule, const Lineage& cluster);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

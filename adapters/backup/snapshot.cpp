@@ -18,7 +18,7 @@
 #include "adapters/etcd/snapshot_file.hpp"
 #include "core/rules/backup/choice.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 namespace fs = std::filesystem;
@@ -47,8 +47,8 @@ Failure failure_of(const etcd::Answer<T>& answer, const std::string& where) {
 }
 
 // Compares the copy with the member. etcd answers for a past revision until it is compacted.
-Result<std::optional<Proof>> prove(etcd::Client& member, const LogHash& log, const Content& content,
-                                   const std::string& name) {
+Result<std::optional<Proof>> prove(etcd::Client& member, const revisions::LogHash& log,
+                                   const revisions::Content& content, const std::string& name) {
     const auto answer = member.hash(content.revision, hash_deadline);
     const auto* said = std::get_if<ContentHash>(&answer);
     if (said == nullptr) return std::optional<Proof>();
@@ -185,14 +185,14 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
     manifest.db_size = fs::file_size(db, error) - etcd::snapshot_trailer_size;
     if (error) return failed("read", error.value(), db);
     manifest.encrypted = !protection.recipients.empty();
-    const auto content = QUORATE_TRY(read_content(db));
+    const auto content = QUORATE_TRY(revisions::read_content(db));
     manifest.content = content;
     const BackupOwner owner = owner_of(manifest.origin, protection.signing_key.public_key);
     manifest.name = utc_stamp_ms(manifest.taken_at) + "-r" +
                     std::to_string(content.revision.value) + "-" + timeline_tag(owner.timeline);
     manifest.ancestry = completed(ancestry_in(content.ancestry, owner.lineage, owner.epoch), owner);
     manifest.behind = later_state_of(before, owner, content.revision);
-    auto log = QUORATE_TRY(read_log_hash(db));
+    auto log = QUORATE_TRY(revisions::read_log_hash(db));
     if (member != nullptr) {
         const auto proof = QUORATE_TRY(prove(*member, log, content, manifest.origin.member));
         manifest.proof = proof;
@@ -390,4 +390,4 @@ std::string manifest_object(const std::string& snapshot) {
     return snapshot + std::string(manifest_suffix);
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

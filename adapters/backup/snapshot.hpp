@@ -20,7 +20,7 @@
 #include "core/base/instant.hpp"
 #include "core/rules/backup/retention.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // The cluster and the member that a snapshot was taken from.
 struct Origin {
@@ -51,7 +51,7 @@ struct Manifest {
     std::string name;  // time, revision and timeline: 20261221T224956.153Z-r5123-7c1f09aa
     Instant taken_at;  // since the Unix epoch
     Origin origin;
-    Content content;
+    revisions::Content content;
     std::optional<Proof> proof;       // nullopt: the member could not say, or it has no keys
     std::uint64_t db_size = 0;        // not compressed, in bytes
     std::uint64_t size = 0;           // in the store, in bytes
@@ -71,7 +71,7 @@ bool can_continue(const Manifest& snapshot, const Origin& origin, const Protecti
 
 struct NewSnapshot {
     Manifest manifest;
-    LogHash log;  // goes on with the changes after it
+    revisions::LogHash log;  // goes on with the changes after it
 };
 
 // Takes one from a member that runs, and leaves out what was deleted and only waits in free pages.
@@ -143,4 +143,4 @@ Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store:
 // Whether a snapshot was begun before this time, by its name.
 bool is_older(const std::string& object, Instant wall);
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

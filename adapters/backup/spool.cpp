@@ -14,7 +14,7 @@
 #include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 namespace fs = std::filesystem;
@@ -52,7 +52,7 @@ Result<std::uint64_t> copy(store::ObjectStore& from, const std::string& name,
 
 // An encrypted one cannot be looked into, and a note is text.
 Result<void> check(store::ObjectStore& files, const Piece& piece) {
-    LeaseTimes ignored;
+    revisions::LeaseTimes ignored;
     if (piece.encrypted || piece.first == Revision{}) return files.read(piece.object, ignore);
     return read_piece(
         files, piece, {}, [](const etcd::Change&) {}, ignored);
@@ -212,4 +212,4 @@ std::optional<Position> Spool::noted() const {
     }
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -13,7 +13,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/object_store/object_store.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 struct SpoolLimits {
     std::uint64_t size = 1 << 30;  // of the files, in bytes
@@ -58,4 +58,4 @@ class Spool {
     SpoolLimits limits_;
 };
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -16,7 +16,7 @@
 #include "adapters/disk/bytes.hpp"
 #include "adapters/revisions/merge.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 namespace fs = std::filesystem;
@@ -240,14 +240,14 @@ class ChangesDigest {
         hash_.add(point.snapshot.sha256);
     }
     void add(const etcd::Change& change) {
-        const Place place = key_of(change).place;
+        const revisions::Place place = revisions::key_of(change).place;
         if (place <= last_ || change.revision > until_) return;
         last_ = place;
         leases_.insert(change.lease);
         hash_.add(entry(change.deletes ? Entry::erase : Entry::put, place.main, place.sub,
                         change.record));
     }
-    std::string finish(const LeaseTimes& granted) {
+    std::string finish(const revisions::LeaseTimes& granted) {
         for (const auto& [id, time] : granted)
             if (leases_.contains(id)) hash_.add(entry(Entry::lease, id, time.us, ""));
         return hex_of(hash_.finish());
@@ -255,7 +255,7 @@ class ChangesDigest {
 
   private:
     Sha256 hash_;
-    Place last_;
+    revisions::Place last_;
     Revision until_;
     std::set<std::int64_t> leases_;
 };
@@ -264,7 +264,7 @@ class ChangesDigest {
 
 Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& snapshot,
                                   const std::vector<etcd::Change>& changes,
-                                  const LeaseTimes& leases, Instant complete_at,
+                                  const revisions::LeaseTimes& leases, Instant complete_at,
                                   const Protection& protection) {
     const std::string name = snapshot.name + "." + std::to_string(changes.front().revision.value) +
                              "-" + std::to_string(changes.back().revision.value) + "." +
@@ -317,7 +317,8 @@ std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Ma
 }
 
 Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs::path& private_key,
-                        const std::function<void(const etcd::Change&)>& see, LeaseTimes& leases) {
+                        const std::function<void(const etcd::Change&)>& see,
+                        revisions::LeaseTimes& leases) {
     EntryReader reader(piece.object,
                        [&](Entry kind, std::int64_t first, std::int64_t second, std::string text) {
                            if (kind == Entry::lease) {
@@ -328,8 +329,8 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs:
                            change.revision = Revision{first};
                            change.number = second;
                            change.deletes = kind == Entry::erase;
-                           change.key = user_key(text);
-                           change.lease = lease_of(text);
+                           change.key = revisions::user_key(text);
+                           change.lease = revisions::lease_of(text);
                            change.record = std::move(text);
                            see(change);
                        });
@@ -389,10 +390,10 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
     // The file appears under its name only when all changes are in it.
     const Scratch base(to.string() + ".base");
     QUORATE_TRY(fetch_snapshot(store, point.snapshot, base.path(), private_key));
-    Merge merge(changes.empty() ? base.path() : changes, point.snapshot.content.revision,
-                point.revision);
+    revisions::Merge merge(changes.empty() ? base.path() : changes, point.snapshot.content.revision,
+                           point.revision);
     if (changes.empty()) QUORATE_TRY(merge.begin());
-    LeaseTimes leases;
+    revisions::LeaseTimes leases;
     // The disk may be that of running members, and no manifest bounds the size of the changes.
     Result<void> room;
     std::uint64_t unchecked = 0;  // in bytes
@@ -415,4 +416,4 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
     return digest.finish(leases);
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

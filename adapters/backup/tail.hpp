@@ -18,7 +18,7 @@
 #include "core/rules/backup/choice.hpp"
 #include "core/rules/backup/partial_restore.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 struct Piece {
     std::string object;
@@ -33,7 +33,7 @@ struct Piece {
 // store, in bytes.
 Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& snapshot,
                                   const std::vector<etcd::Change>& changes,
-                                  const LeaseTimes& leases, Instant complete_at,
+                                  const revisions::LeaseTimes& leases, Instant complete_at,
                                   const Protection& protection);
 
 // Of this snapshot, in order; a piece that others cover is left out, and so is a plain one
@@ -46,7 +46,8 @@ std::optional<Piece> piece_of(const std::string& object, const std::string& snap
 // Refused: it is damaged, or encrypted and `private_key` does not fit.
 Result<void> read_piece(store::ObjectStore& store, const Piece& piece,
                         const std::filesystem::path& private_key,
-                        const std::function<void(const etcd::Change&)>& see, LeaseTimes& leases);
+                        const std::function<void(const etcd::Change&)>& see,
+                        revisions::LeaseTimes& leases);
 
 // A moment to go back to; at most one of these. None: the newest.
 struct Moment {
@@ -90,4 +91,4 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point,
                                 const std::filesystem::path& private_key,
                                 const std::filesystem::path& changes = {});
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

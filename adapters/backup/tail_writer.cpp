@@ -10,7 +10,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 constexpr Span quiet_time = seconds(60);
@@ -41,7 +41,7 @@ TailWriter::TailWriter(NewSnapshot snapshot, Protection protection)
 TailWriter TailWriter::go_on(const Position& position, Protection protection) {
     TailWriter writer({position.snapshot, {}}, std::move(protection));
     writer.began_ = writer.reached_ = writer.users_same_at_ = position.reached;
-    writer.last_ = LastRevision(position.last);
+    writer.last_ = revisions::LastRevision(position.last);
     return writer;
 }
 
@@ -53,7 +53,7 @@ Result<TailWriter> TailWriter::go_on(store::ObjectStore& store, const Point& new
     writer.is_urgent_ = true;  // until its next piece, the chain seems as old as its last one
     writer.written_until_ = newest.complete_at;
     if (newest.pieces.empty()) return writer;
-    LeaseTimes ignored;
+    revisions::LeaseTimes ignored;
     const auto see = [&](const etcd::Change& change) {
         if (change.revision == newest.revision) writer.last_.add(change);
     };
@@ -82,7 +82,7 @@ bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, I
         if (change->revision.value > reached_.value + 1) return false;
         reached_ = change->revision;
         last_.add(*change);
-        log_.add(key_of(*change), change->record);
+        log_.add(revisions::key_of(*change), change->record);
         if (change->lease != 0 && !leases_.contains(change->lease)) leases.insert(change->lease);
         is_urgent_ |= !is_renewed_all_the_time(change->key);
         pending_size_ += change->record.size();
@@ -162,17 +162,17 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
     if (unread_->reached == Revision{}) {
         const Scratch db(scratch_path(workplace, "base"));
         QUORATE_TRY(fetch_snapshot(store, snapshot_, db.path()));
-        auto log = QUORATE_TRY(read_log_hash(db.path()));
+        auto log = QUORATE_TRY(revisions::read_log_hash(db.path()));
         unread_->log = std::move(log);
         unread_->reached = snapshot_.content.revision;
     }
     while (!unread_->pieces.empty()) {
         const Piece& piece = unread_->pieces.front();
-        LogHash log;
-        LeaseTimes ignored;
+        revisions::LogHash log;
+        revisions::LeaseTimes ignored;
         const auto add = [&](const etcd::Change& change) {
             if (change.revision > unread_->reached && change.revision <= unread_->last)
-                log.add(key_of(change), change.record);
+                log.add(revisions::key_of(change), change.record);
         };
         QUORATE_TRY(read_piece(store, piece, {}, add, ignored));
         unread_->log.append(log);
@@ -219,4 +219,4 @@ void TailWriter::ask_for_leases(etcd::Client& member, std::set<std::int64_t> ids
     }
 }
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -20,7 +20,7 @@
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/log_hash.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 
 // Where a program that ended has stopped, for the next one.
 struct Position {
@@ -90,7 +90,7 @@ class TailWriter {
 
     // Of another writer, as far as it was not read back.
     struct Unread {
-        LogHash log;  // of what was read
+        revisions::LogHash log;  // of what was read
         Revision reached;
         std::deque<Piece> pieces;
         Revision last;  // the changes after it were taken here
@@ -101,15 +101,15 @@ class TailWriter {
 
     Manifest snapshot_;
     Protection protection_;
-    LogHash log_;  // without what is unread
+    revisions::LogHash log_;  // without what is unread
     std::optional<Unread> unread_;
     Revision began_;  // this writer has taken the changes after it
     Revision reached_;
-    LastRevision last_;
+    revisions::LastRevision last_;
     std::vector<etcd::Change> pending_;         // taken and not written yet
     std::size_t pending_size_ = 0;              // in bytes
     Instant pending_until_;                     // all changes before it were taken
-    LeaseTimes leases_;                         // for the next piece
+    revisions::LeaseTimes leases_;              // for the next piece
     std::set<std::int64_t> known_leases_;       // some piece has, or gets, their true time
     std::set<std::int64_t> unanswered_leases_;  // are asked for again
     etcd::AuthStatus users_;                    // of the snapshot
@@ -121,4 +121,4 @@ class TailWriter {
     bool is_urgent_ = false;
 };
 
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

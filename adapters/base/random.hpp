@@ -9,6 +9,8 @@ namespace quorate {
 
 std::uint64_t random_number();
 
+inline OperationId new_operation_id() { return {random_number() | 1}; }  // never 0
+
 // RFC 9562, version 4.
 Lineage random_uuid();
 

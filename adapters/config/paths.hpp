@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "adapters/machine/layout.hpp"
 #include "adapters/peer/address.hpp"
-#include "adapters/places/machine/layout.hpp"
 #include "core/model/policy.hpp"
 
 namespace quorate::agent {

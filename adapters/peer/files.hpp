@@ -1,5 +1,5 @@
 // The three files that prove an agent's identity to the others, as server and client at once. The
-// CA file may hold several authorities, so that one can be replaced by another.
+// CA file may hold several CAs, so that one can be replaced by another.
 #pragma once
 
 #include <filesystem>

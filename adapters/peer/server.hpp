@@ -1,7 +1,7 @@
 // Takes the reports of other agents and answers each with this agent's own report. Uses HTTPS on a
 // port or a unix socket, with TLS 1.3 in both directions. The handshake accepts only the
 // certificates of agents, so that no request of another program is ever read. Certificates, also
-// the authority's, may be renewed while the server runs: new connections use the files as they are
+// the CA's, may be renewed while the server runs: new connections use the files as they are
 // then, and no connection lasts longer than ten minutes. Of the agent's state, the server holds
 // only which reports it has accepted.
 //

@@ -33,7 +33,7 @@ std::optional<Ordinal> agent_named(const std::vector<std::string>& names) {
 
 const char* name_of(Doubt doubt) {
     switch (doubt) {
-        case Doubt::other_authority:
+        case Doubt::other_ca:
             return "other-authority";
         case Doubt::expired:
             return "expired";
@@ -53,7 +53,7 @@ const char* name_of(Doubt doubt) {
 
 const char* meaning_of(Doubt doubt) {
     switch (doubt) {
-        case Doubt::other_authority:
+        case Doubt::other_ca:
             return "the certificate is not signed by this cluster's CA; give both agents "
                    "certificates from the same CA; if they already have them, another program is "
                    "connecting";

@@ -31,7 +31,7 @@ struct SignedReport {
 
 // Why a letter is not accepted.
 enum class Doubt {
-    other_authority,  // its certificate is not of this cluster
+    other_ca,         // its certificate is not of this cluster
     expired,          // its certificate has expired, or is not valid yet
     stranger,         // its certificate is not that of an agent
     other_sender,     // it names another replica than its certificate

@@ -38,10 +38,10 @@ std::vector<Certificate> certificates_in(const std::string& pem) {
     return found;
 }
 
-Store store_of(const std::vector<Certificate>& authorities) {
+Store store_of(const std::vector<Certificate>& cas) {
     Store store(X509_STORE_new());
-    for (const Certificate& authority : authorities)
-        X509_STORE_add_cert(store.get(), authority.get());
+    for (const Certificate& ca : cas)
+        X509_STORE_add_cert(store.get(), ca.get());
     return store;
 }
 
@@ -57,11 +57,10 @@ Key key_in(const std::string& pem) {
 Distrust in_words(int error) {
     const bool not_now =
         error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
-    return {not_now ? Doubt::expired : Doubt::other_authority,
-            X509_verify_cert_error_string(error)};
+    return {not_now ? Doubt::expired : Doubt::other_ca, X509_verify_cert_error_string(error)};
 }
 
-// `shown`: a certificate, with the authorities and the purpose that it is checked against.
+// `shown`: a certificate, with the CAs and the purpose that it is checked against.
 std::optional<Distrust> judged(X509_STORE_CTX* shown) {
     if (X509_verify_cert(shown) == 1) return std::nullopt;
     return in_words(X509_STORE_CTX_get_error(shown));
@@ -112,10 +111,10 @@ void take_alert(const SSL* connection, int where, int alert) {
 
 }  // namespace
 
-std::optional<Distrust> distrust(const std::string& chain, const std::string& authority, End end) {
+std::optional<Distrust> distrust(const std::string& chain, const std::string& ca, End end) {
     const std::vector<Certificate> presented = certificates_in(chain);
-    if (presented.empty()) return Distrust{Doubt::other_authority, "no certificate"};
-    const Store store = store_of(certificates_in(authority));
+    if (presented.empty()) return Distrust{Doubt::other_ca, "no certificate"};
+    const Store store = store_of(certificates_in(ca));
     const Stack between(sk_X509_new_null());
     for (std::size_t i = 1; i < presented.size(); ++i)
         sk_X509_push(between.get(), presented[i].get());

@@ -1,4 +1,4 @@
-// Checks whether a certificate belongs to this cluster: signed by its authority, made for this end
+// Checks whether a certificate belongs to this cluster: signed by its CA, made for this end
 // of a connection, and valid now. OpenSSL does the check; this code adds an explanation, which a
 // failed handshake does not have. Also sets up TLS between agents, where each end checks the other
 // like this. Internal header of adapters/peer.
@@ -24,9 +24,9 @@ struct Distrust {
     std::string cause;
 };
 
-// `chain`: the certificate, then those between it and the authority. `authority`: one or more
+// `chain`: the certificate, then those between it and the CA. `CA`: one or more
 // certificates, all of them trusted. nullopt: the certificate is trusted.
-std::optional<Distrust> distrust(const std::string& chain, const std::string& authority, End end);
+std::optional<Distrust> distrust(const std::string& chain, const std::string& ca, End end);
 
 // False while only one of the two files is renewed.
 bool belong_together(const std::string& chain, const std::string& key);

@@ -12,7 +12,7 @@ namespace {
 // signs. That CA stays the same until the rollout has taken its last step.
 constexpr std::uint64_t digest_mask = (std::uint64_t{1} << 40) - 1;
 
-bool is_id_for(CaRollout kind, OperationId rollout, const Authority& ca) {
+bool is_id_for(CaRollout kind, OperationId rollout, const Ca& ca) {
     return id_for(kind, ca, rollout.value) == rollout;
 }
 
@@ -26,7 +26,7 @@ Result<void> renew_client_once_next_signs(const std::filesystem::path& dir) {
 
 }  // namespace
 
-OperationId id_for(CaRollout rollout, const Authority& ca, std::uint64_t random) {
+OperationId id_for(CaRollout rollout, const Ca& ca, std::uint64_t random) {
     const std::vector<std::string> trusted = fingerprints_in(ca.certificates);
     const std::uint64_t upper = random & ~digest_mask;
     const std::uint64_t digest = mix_text(mix(upper, static_cast<std::uint64_t>(rollout)),
@@ -34,7 +34,7 @@ OperationId id_for(CaRollout rollout, const Authority& ca, std::uint64_t random)
     return OperationId{upper | (digest & digest_mask) | 1};
 }
 
-Result<Authority> ca_at(RolloutPoint point, OperationId rollout, const Authority& ca) {
+Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca) {
     const Stage stage = stage_of(ca);
     const bool begins = is_id_for(CaRollout::begin, rollout, ca);
     if (point == RolloutPoint::after_restarts)
@@ -46,14 +46,14 @@ Result<Authority> ca_at(RolloutPoint point, OperationId rollout, const Authority
 }
 
 Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir) {
-    const auto step = [&](const Authority& ca) { return ca_at(point, rollout, ca); };
-    const auto ca = QUORATE_TRY(change_authority(dir, step));
+    const auto step = [&](const Ca& ca) { return ca_at(point, rollout, ca); };
+    const auto ca = QUORATE_TRY(change_ca(dir, step));
     if (point == RolloutPoint::after_restarts && ca && stage_of(*ca) == Stage::next_signs)
         return renew_client_once_next_signs(dir);
     return {};
 }
 
-bool has_expired(const Authority& ca) {
+bool has_expired(const Ca& ca) {
     const std::vector<Certificate> trusted = certificates_in(ca.certificates);
     return !trusted.empty() && end_of(trusted.front().get()) <= clock::wall();
 }

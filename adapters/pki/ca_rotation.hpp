@@ -1,4 +1,4 @@
-// A CA rotation (authority.hpp) as two rolling restarts, since etcd reads its CAs only when it
+// A CA rotation (ca.hpp) as two rolling restarts, since etcd reads its CAs only when it
 // starts. Agents take each step of the CA, so a command changes nothing before its request:
 //
 //     rollout   before a replica restarts      after all have restarted
@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "core/base/ids.hpp"
 
 namespace quorate::pki {
@@ -21,17 +21,17 @@ enum class CaRollout { begin, finish };
 enum class RolloutPoint { before_restart, after_restarts };
 
 // A new id for this rollout of this CA. It takes 24 bits from `random`.
-OperationId id_for(CaRollout rollout, const Authority& ca, std::uint64_t random);
+OperationId id_for(CaRollout rollout, const Ca& ca, std::uint64_t random);
 
 // What the CA must be at this point of this rollout. It is `ca` itself when that step is taken
 // already, and for a rollout of any other kind.
-Result<Authority> ca_at(RolloutPoint point, OperationId rollout, const Authority& ca);
+Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca);
 
 // Takes that step in a directory. Once the next CA signs, it also issues client.crt, for clients to
 // copy. Safe to repeat, also after a crash and by several processes at once.
 Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir);
 
 // The CA that signs has expired, by the system's clock.
-bool has_expired(const Authority& ca);
+bool has_expired(const Ca& ca);
 
 }  // namespace quorate::pki

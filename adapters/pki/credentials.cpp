@@ -18,21 +18,20 @@ bool can_be_kept(const Credentials& held, const std::string& name, X509* signer,
 
 }  // namespace
 
-Result<Credentials> renewed(Credentials held, const std::string& name, const Authority& authority,
-                            Instant now) {
+Result<Credentials> renewed(Credentials held, const std::string& name, const Ca& ca, Instant now) {
     const std::string where = "certificate of client " + name;
-    auto trusted = certificates_in(authority.certificates);
+    auto trusted = certificates_in(ca.certificates);
     const Identity signer{trusted.empty() ? Certificate() : std::move(trusted.front()),
-                          key_in(authority.key)};
+                          key_in(ca.key)};
     if (!signer.certificate || !signer.key ||
         !belong_together(signer.certificate.get(), signer.key.get()))
         return refused("ca.key does not match the first certificate in ca.crt", where);
-    held.authorities = authority.certificates;
+    held.cas = ca.certificates;
     if (can_be_kept(held, name, signer.certificate.get(), now)) return held;
     const auto made = QUORATE_TRY(issue({Role::client, &signer, {}, now, name}, where));
     const auto certificate = QUORATE_TRY(encoded(made.certificate.get(), where));
     const auto key = QUORATE_TRY(encoded(made.key.get(), where));
-    return Credentials{authority.certificates, certificate, key};
+    return Credentials{ca.certificates, certificate, key};
 }
 
 }  // namespace quorate::pki

@@ -3,20 +3,19 @@
 
 #include <string>
 
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 
 namespace quorate::pki {
 
 struct Credentials {
-    std::string authorities;
+    std::string cas;
     std::string certificate;
     std::string key;
     bool operator==(const Credentials&) const = default;
 };
 
 // What the client `name` should hold now. It keeps its certificate unless that is damaged, due for
-// renewal, or not signed by the authority that signs now. `name` becomes the common name.
-Result<Credentials> renewed(Credentials held, const std::string& name, const Authority& authority,
-                            Instant now);
+// renewal, or not signed by the CA that signs now. `name` becomes the common name.
+Result<Credentials> renewed(Credentials held, const std::string& name, const Ca& ca, Instant now);
 
 }  // namespace quorate::pki

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 
 namespace quorate::pki {
 

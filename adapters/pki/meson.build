@@ -1,4 +1,4 @@
 adapters_pki = static_library('adapters_pki',
-  'authority.cpp', 'file_set.cpp', 'pki.cpp', 'x509.cpp', 'credentials.cpp', 'signing_key.cpp', 'ca_rotation.cpp',
+  'ca.cpp', 'file_set.cpp', 'pki.cpp', 'x509.cpp', 'credentials.cpp', 'signing_key.cpp', 'ca_rotation.cpp',
   include_directories: root, link_with: [adapters_clock, adapters_machine],
   dependencies: openssl, override_options: light + together)

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/pki/file_set.hpp"
 #include "adapters/pki/x509.hpp"
 
@@ -100,16 +100,16 @@ Result<Signer> signer_in(const fs::path& dir, Instant now) {
             "the certificate authority has expired; replace it: quorate certificates rotate "
             "--authority --finish",
             crt_of(dir, "ca"));
-    auto authority = QUORATE_TRY(read_authority(dir));
+    auto ca = QUORATE_TRY(read_ca(dir));
     Signer signer;
     signer.identity = std::move(identity);
-    if (authority) signer.trusted = certificates_in(authority->certificates);
-    if (authority) signer.former = certificates_in(authority->former);
+    if (ca) signer.trusted = certificates_in(ca->certificates);
+    if (ca) signer.former = certificates_in(ca->former);
     return signer;
 }
 
-X509* signer_of(X509* certificate, const std::vector<Certificate>& authorities) {
-    for (const Certificate& one : authorities)
+X509* signer_of(X509* certificate, const std::vector<Certificate>& cas) {
+    for (const Certificate& one : cas)
         if (signed_by(certificate, one.get())) return one.get();
     return nullptr;
 }
@@ -208,8 +208,8 @@ Result<Names> certificates_there(const fs::path& dir) {
 // --- creation ------------------------------------------------------------------------------------
 
 Result<void> fill(const fs::path& dir, const Names& names, Instant now) {
-    const auto authority = QUORATE_TRY(make_authority(now));
-    QUORATE_TRY(write_authority(dir, authority));
+    const auto ca = QUORATE_TRY(make_ca(now));
+    QUORATE_TRY(write_ca(dir, ca));
     return ensure_leaves(dir, leaves_of_etcd(names), now, Missing::is_made);
 }
 
@@ -284,16 +284,16 @@ Result<Names> renew(const fs::path& dir, Names files, std::optional<Instant> now
 }
 
 Result<std::vector<Listed>> list(const fs::path& dir) {
-    const auto authorities = QUORATE_TRY(certificates_of(crt_of(dir, "ca")));
+    const auto cas = QUORATE_TRY(certificates_of(crt_of(dir, "ca")));
     const auto files = QUORATE_TRY(certificates_there(dir));
     std::vector<Listed> all;
     const auto add = [&](const std::string& file, X509* certificate) {
-        X509* signer = signer_of(certificate, authorities);
+        X509* signer = signer_of(certificate, cas);
         all.push_back({file + ".crt", purpose_of(file, certificate), common_name_of(certificate),
                        fingerprint_of(certificate), signer == nullptr ? "" : fingerprint_of(signer),
                        end_of(certificate), due_of(certificate)});
     };
-    for (const Certificate& one : authorities)
+    for (const Certificate& one : cas)
         add("ca", one.get());
     for (const std::string& file : files) {
         if (file == "ca") continue;

@@ -1,8 +1,8 @@
 // The certificates of a cluster in a directory, each renewed with a new key. The directory is
-// either complete or missing. An authority that is damaged is refused and never overwritten,
+// either complete or missing. A CA that is damaged is refused and never overwritten,
 // because running members trust what it signed.
 //
-//     ca.crt ca.key        10 years; ca.crt holds two while one replaces the other (authority.hpp)
+//     ca.crt ca.key        10 years; ca.crt holds two while one replaces the other (ca.hpp)
 //     peer.crt peer.key    a year; server and client at once, for both ports of etcd
 //     client.crt client.key    a year; client only
 //     agent-N.crt agent-N.key  a year; server and client at once, of replica N's agent alone
@@ -23,14 +23,14 @@ namespace quorate::pki {
 inline constexpr const char* client_name = "quorate client";
 
 // Creates the directory, or checks an existing one. A certificate is issued again when it is past
-// two thirds of its life, is not valid yet, was signed by an authority that is no longer trusted,
+// two thirds of its life, is not valid yet, was signed by a CA that is no longer trusted,
 // or lacks one of `names`. Open connections are not affected. Safe to repeat, also after a crash at
 // any point, and by several processes at once. `names`: the DNS names and addresses of the members.
 // `now`: the system's clock when absent.
 Result<void> ensure_pki(const std::filesystem::path& dir, const std::vector<std::string>& names,
                         std::optional<Instant> now = std::nullopt);
 
-// The same two certificates in a directory that has an authority. They are created when they are
+// The same two certificates in a directory that has a CA. They are created when they are
 // missing, else checked and renewed.
 Result<void> ensure_etcd_certificates(const std::filesystem::path& dir,
                                       const std::vector<std::string>& names,
@@ -42,7 +42,7 @@ Result<void> ensure_certificate(const std::filesystem::path& dir, const std::str
                                 const std::string& name, std::optional<Instant> now = std::nullopt);
 
 // Issues these certificates again, whatever their age, each with its present names. "peer" is
-// peer.crt. No `files`: all that the authority signs. Returns the renewed ones.
+// peer.crt. No `files`: all that the CA signs. Returns the renewed ones.
 Result<std::vector<std::string>> renew(const std::filesystem::path& dir,
                                        std::vector<std::string> files = {},
                                        std::optional<Instant> now = std::nullopt);
@@ -52,11 +52,11 @@ struct Listed {
     std::string purpose;      // in words
     std::string subject;      // its common name
     std::string fingerprint;  // the first 16 hexadecimal digits of its SHA-256
-    std::string signed_by;    // fingerprint of the authority; empty: none of those in ca.crt
+    std::string signed_by;    // fingerprint of the CA; empty: none of those in ca.crt
     Instant end;              // wall time
-    Instant due;              // renewed from then on; an authority is not renewed by itself
+    Instant due;              // renewed from then on; a CA is not renewed by itself
 };
-// Lists the authorities first. Refused: the directory or a certificate in it cannot be read.
+// Lists the CAs first. Refused: the directory or a certificate in it cannot be read.
 Result<std::vector<Listed>> list(const std::filesystem::path& dir);
 
 struct Validity {

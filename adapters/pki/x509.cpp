@@ -38,20 +38,20 @@ struct Profile {
 // etcd calls its own client port with its server certificate, hence both usages for peers.
 Profile profile_of(Role role) {
     constexpr const char* both = "serverAuth,clientAuth";
-    constexpr const char* no_authority = "critical,CA:FALSE";
+    constexpr const char* no_ca = "critical,CA:FALSE";
     constexpr const char* signs = "critical,digitalSignature";
     switch (role) {
-        case Role::authority:
+        case Role::ca:
             return {"quorate local CA", "critical,CA:TRUE,pathlen:0",
                     "critical,keyCertSign,cRLSign", nullptr, ca_life};
         case Role::peer:
-            return {"quorate peer", no_authority, signs, both, leaf_life};
+            return {"quorate peer", no_ca, signs, both, leaf_life};
         case Role::agent:
-            return {"quorate agent", no_authority, signs, both, leaf_life};
+            return {"quorate agent", no_ca, signs, both, leaf_life};
         case Role::client:
             break;
     }
-    return {client_name, no_authority, signs, "clientAuth", leaf_life};
+    return {client_name, no_ca, signs, "clientAuth", leaf_life};
 }
 
 std::time_t to_seconds(Instant at) { return static_cast<std::time_t>(at.us / 1'000'000); }
@@ -90,7 +90,7 @@ bool set_serial(X509* certificate) {
            BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
 
-// A leaf never outlives its authority.
+// A leaf never outlives its CA.
 bool set_life(X509* certificate, Span life, X509* issuer, Instant now) {
     if (ASN1_TIME_set(X509_getm_notBefore(certificate), to_seconds(now - backdate)) == nullptr)
         return false;
@@ -206,8 +206,8 @@ bool belong_together(X509* certificate, EVP_PKEY* key) {
     return together;
 }
 
-bool signed_by(X509* certificate, X509* authority) {
-    const bool good = X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
+bool signed_by(X509* certificate, X509* ca) {
+    const bool good = X509_verify(certificate, X509_get0_pubkey(ca)) == 1;
     ERR_clear_error();
     return good;
 }
@@ -267,10 +267,10 @@ Instant due_of(X509* certificate) {
     return begin + Span{(end_of(certificate) - begin).us / 3 * 2};
 }
 
-bool needs_renewal(X509* certificate, X509* authority, Instant now) {
+bool needs_renewal(X509* certificate, X509* ca, Instant now) {
     if (now < begin_of(certificate)) return true;  // it was made with a wrong clock
-    // If it ends with its authority, so would a new one, and the agents would renew it in turn.
-    return now >= due_of(certificate) && end_of(certificate) < end_of(authority);
+    // If it ends with its CA, so would a new one, and the agents would renew it in turn.
+    return now >= due_of(certificate) && end_of(certificate) < end_of(ca);
 }
 
 }  // namespace quorate::pki

@@ -25,7 +25,7 @@ struct Identity {
     Key key;
 };
 
-enum class Role { authority, peer, agent, client };
+enum class Role { ca, peer, agent, client };
 
 struct Order {
     Role role;
@@ -44,7 +44,7 @@ std::vector<Certificate> certificates_in(const std::string& pem);
 Key key_in(const std::string& pem);  // null: no key, or one that needs a password
 
 bool belong_together(X509* certificate, EVP_PKEY* key);
-bool signed_by(X509* certificate, X509* authority);
+bool signed_by(X509* certificate, X509* ca);
 bool is_address(const std::string& name);
 bool covers(X509* certificate, const std::string& name);
 
@@ -57,7 +57,7 @@ Instant begin_of(X509* certificate);
 Instant end_of(X509* certificate);
 // The time for renewal: after two thirds of its life.
 Instant due_of(X509* certificate);
-bool needs_renewal(X509* certificate, X509* authority, Instant now);
+bool needs_renewal(X509* certificate, X509* ca, Instant now);
 
 // The text of OpenSSL's last error, which is then cleared.
 std::string openssl_text();

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "adapters/places/machine/file_watch.hpp"
-#include "adapters/places/machine/store.hpp"
+#include "adapters/machine/file_watch.hpp"
+#include "adapters/machine/store.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::agent {

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "adapters/config/settings.hpp"
-#include "adapters/places/machine/layout.hpp"
-#include "adapters/places/machine/seal.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/machine/seal.hpp"
 #include "adapters/places/place.hpp"
 
 namespace quorate::agent {

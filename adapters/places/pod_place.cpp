@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "adapters/places/pod/conditions.hpp"
-#include "adapters/places/pod/events.hpp"
-#include "adapters/places/pod/watch.hpp"
+#include "adapters/kube/conditions.hpp"
+#include "adapters/kube/events.hpp"
+#include "adapters/kube/watch.hpp"
 
 namespace quorate::agent {
 

@@ -5,9 +5,9 @@
 #include <functional>
 #include <string>
 
+#include "adapters/kube/store.hpp"
+#include "adapters/kube/termination.hpp"
 #include "adapters/places/place.hpp"
-#include "adapters/places/pod/store.hpp"
-#include "adapters/places/pod/termination.hpp"
 
 namespace quorate::agent {
 

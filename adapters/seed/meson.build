@@ -1,7 +1,8 @@
 adapters_seed = static_library('adapters_seed',
   'former_data.cpp', 'private_etcd.cpp', 'rebuild.cpp', 'verify_snapshot.cpp',
   'consent.cpp', 'staged_source.cpp', 'restored_data.cpp', 'restorer.cpp',
+  'backup_file.cpp', 'log_replay.cpp', 'restore_source.cpp', 'stopped_member.cpp', 'volume_survey.cpp',
   include_directories: root,
   link_with: [adapters_base, adapters_clock, adapters_config, adapters_disk, adapters_etcd,
-    adapters_machine, adapters_pki, adapters_process, adapters_backup, adapters_import],
+    adapters_machine, adapters_pki, adapters_process, adapters_backup_run, adapters_import],
   dependencies: json, override_options: light + together)

@@ -89,10 +89,10 @@ class Rebuilding {
         const auto content = revisions::read_content(work() / "snapshot.db");
         if (!content) return tl::unexpected(content.error());
         const BackupOwner parent{(*known)->lineage, (*known)->epoch, former_timeline_};
-        return revisions::ancestry_record(
+        return backup::ancestry_record(
             parent.lineage, command_.epoch,
             with_parent({parent, content->revision, content->revision},
-                        revisions::ancestry_in(content->ancestry, parent.lineage, parent.epoch)));
+                        backup::ancestry_in(content->ancestry, parent.lineage, parent.epoch)));
     }
 
     Result<void> restore() {

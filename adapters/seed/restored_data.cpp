@@ -9,7 +9,7 @@
 #include "adapters/base/json_field.hpp"
 #include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/seed/private_etcd.hpp"
 
 namespace quorate::agent {
@@ -80,7 +80,7 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
             tool, member,
             {source.snapshot, std::max(command.served, source.facts.served), revision_jump(),
              source.changes,
-             revisions::ancestry_record(command.lineage, command.epoch, source.facts.ancestry)},
+             backup::ancestry_record(command.lineage, command.epoch, source.facts.ancestry)},
             restore_tool_deadline);
     // That file is changed in place, and the next attempt after a crash needs the source.
     const fs::path copy = paths.scratch / "snapshot.db";

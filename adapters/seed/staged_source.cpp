@@ -14,8 +14,8 @@
 #include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/machine/file_lock.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/users.hpp"
 #include "adapters/seed/consent.hpp"
@@ -115,7 +115,7 @@ Result<AuthStep> Staging::commit(const Seed& seed, const SourceFacts& facts,
     const nlohmann::json json = {{"title", facts.title},
                                  {"keeps_revisions", facts.keeps_revisions},
                                  {"served", facts.served.value},
-                                 {"ancestry", revisions::to_json(facts.ancestry)},
+                                 {"ancestry", backup::to_json(facts.ancestry)},
                                  {"give_up", words_of(facts.give_up)},
                                  {"sha256", checksum}};
     QUORATE_TRY(replace_file(folder_->path / facts_file,
@@ -144,7 +144,7 @@ Result<StagedSource> read_staged_source(const fs::path& folder) {
                         folder / changes_file,
                         {text_field(json, "/title"), field(json, "/keeps_revisions") == true,
                          Revision{number_field(json, "/served")},
-                         revisions::parse_ancestry(text_field(json, "/ancestry")),
+                         backup::parse_ancestry(text_field(json, "/ancestry")),
                          consent_of(text_field(json, "/give_up")).value_or(Consent{})}};
     if (!present(source.snapshot) ||
         QUORATE_TRY(checksum_of(source)) != text_field(json, "/sha256"))

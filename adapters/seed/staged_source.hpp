@@ -51,7 +51,7 @@ class Staging {
     // In any folder, whose files are replaced. The folder itself always stays.
     static Result<Staging> begin_in(const std::filesystem::path& folder);
 
-    // The caller writes these files. `changes` (revisions::fetch_point) is optional.
+    // The caller writes these files. `changes` (backup::fetch_point) is optional.
     std::filesystem::path snapshot() const;
     std::filesystem::path changes() const;
 

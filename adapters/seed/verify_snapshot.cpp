@@ -28,7 +28,7 @@ Result<void> same_hash(const fs::path& db, Revision at, Revision compacted, std:
 }
 
 // The file against its manifest.
-Result<void> compare(const fs::path& db, const revisions::Manifest& snapshot) {
+Result<void> compare(const fs::path& db, const backup::Manifest& snapshot) {
     const auto content = revisions::read_content(db);
     if (!content) return tl::unexpected(content.error());
     if (content->revision != snapshot.content.revision || content->keys != snapshot.content.keys ||
@@ -46,24 +46,24 @@ Result<void> compare(const fs::path& db, const revisions::Manifest& snapshot) {
 }  // namespace
 
 Result<revisions::Content> verify_snapshot(store::ObjectStore& store,
-                                           const revisions::Manifest& snapshot,
+                                           const backup::Manifest& snapshot,
                                            const Verification& how) {
     const auto tool = restore_tool(how.etcd, how.etcd_version);
     if (!tool) return tl::unexpected(tool.error());
     const Scratch scratch(scratch_path(how.workplace, "verify"));
     if (auto made = make_directory(scratch.path()); !made) return tl::unexpected(made.error());
     const fs::path db = scratch / "snapshot.db";
-    if (auto fetched = revisions::fetch_snapshot(store, snapshot, db, how.private_key); !fetched)
+    if (auto fetched = backup::fetch_snapshot(store, snapshot, db, how.private_key); !fetched)
         return tl::unexpected(fetched.error());
     if (auto same = compare(db, snapshot); !same) return tl::unexpected(same.error());
     const auto objects = store.objects();
     if (!objects) return tl::unexpected(objects.error());
     const auto point =
-        revisions::find_point(store, {{snapshot}, {}, {}, *objects}, {}, how.private_key);
+        backup::find_point(store, {{snapshot}, {}, {}, *objects}, {}, how.private_key);
     if (!point) return tl::unexpected(point.error());
     if (!point->note.empty()) return refused(point->note, snapshot.name);
     if (point->revision != snapshot.content.revision)
-        if (auto fetched = revisions::fetch_point(store, *point, db, how.private_key); !fetched)
+        if (auto fetched = backup::fetch_point(store, *point, db, how.private_key); !fetched)
             return tl::unexpected(fetched.error());
     auto content = revisions::read_content(db);
     if (!content) return content;

@@ -20,7 +20,7 @@ struct Verification {
 // Returns what etcd served. Refused: the snapshot or a change after it is damaged or missing, or
 // etcd does not restore them. Leaves nothing behind.
 Result<revisions::Content> verify_snapshot(store::ObjectStore& store,
-                                           const revisions::Manifest& snapshot,
+                                           const backup::Manifest& snapshot,
                                            const Verification& how);
 
 }  // namespace quorate::agent

@@ -5,7 +5,7 @@
 //
 //     fleet_bench [CLUSTERS] [SEED]          default: 1000 clusters, seeds from 1
 //
-// Each command counts as the calls that the adapter makes for it (adapters/places/pod/store.cpp).
+// Each command counts as the calls that the adapter makes for it (adapters/kube/store.cpp).
 // Calls without a command count as well: the list at an agent's start, the regular reads of the
 // StatefulSet, and renewals of a lease. Bytes are those of the record as it is stored, without the
 // fields that the API server adds to every object.
@@ -27,7 +27,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint32_t replicas = 3;
-constexpr double statefulset_looks_per_s = 1.0 / 3;  // of an agent, adapters/places/pod/watch.cpp
+constexpr double statefulset_looks_per_s = 1.0 / 3;  // of an agent, adapters/kube/watch.cpp
 constexpr std::int64_t renewals_per_ttl = 3;         // adapters/agent/outbox.cpp
 
 // The load in one second, of all clusters together.

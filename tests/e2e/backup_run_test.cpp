@@ -65,23 +65,23 @@ struct RunningBackup : testing::Test {
         });
     }
 
-    revisions::TailWriter new_tail() {
-        return {revisions::take_snapshot(*client, {Lineage{"0c6e"}, Epoch{1}, "a", "3"}, *store,
-                                         dir.path())
+    backup::TailWriter new_tail() {
+        return {backup::take_snapshot(*client, {Lineage{"0c6e"}, Epoch{1}, "a", "3"}, *store,
+                                      dir.path())
                     .value(),
                 {}};
     }
-    void take_changes(revisions::TailWriter& tail) {
+    void take_changes(backup::TailWriter& tail) {
         while (tail.reached() < client->status(answer_max).revision)
             ASSERT_TRUE(tail.take(*client, std::get<std::vector<etcd::Change>>(client->changes(
                                                tail.reached(), milliseconds(300)))));
     }
     // What a restore of all pieces gives this lease.
-    Span restored_lease(revisions::TailWriter& tail, std::int64_t id) {
+    Span restored_lease(backup::TailWriter& tail, std::int64_t id) {
         EXPECT_TRUE(tail.write(*store));
         revisions::LeaseTimes leases;
-        for (const auto& piece : revisions::pieces_of(store->objects().value(), tail.snapshot()))
-            EXPECT_TRUE(revisions::read_piece(
+        for (const auto& piece : backup::pieces_of(store->objects().value(), tail.snapshot()))
+            EXPECT_TRUE(backup::read_piece(
                 *store, piece, {}, [](const etcd::Change&) {}, leases));
         return leases.at(id);
     }
@@ -89,8 +89,8 @@ struct RunningBackup : testing::Test {
         ASSERT_TRUE(std::holds_alternative<Done>(client->grant(7, time, answer_max)));
         etcdctl("put --lease 7 /lock holder");
     }
-    revisions::Listed listed() { return revisions::list_snapshots(*store).value(); }
-    revisions::Point newest() { return revisions::find_point(*store, listed(), {}, {}).value(); }
+    backup::Listed listed() { return backup::list_snapshots(*store).value(); }
+    backup::Point newest() { return backup::find_point(*store, listed(), {}, {}).value(); }
 
     const TempDir dir;
     const fs::path place = [this] {
@@ -117,7 +117,7 @@ TEST_P(UsersOfARelease, DifferFromTheSnapshotAfterEachKindOfChangeAndOnlyThen) {
     for (const char* change :
          {"role add reader", "role grant-permission reader read /a", "auth enable",
           "user add guest:secret", "user delete guest", "auth disable"}) {
-        revisions::TailWriter tail = new_tail();
+        backup::TailWriter tail = new_tail();
         ASSERT_EQ(tail.has_users_of(*client).value(), true) << "before " << change;
         const LogIndex applied = client->status(answer_max).applied;
         ASSERT_EQ(tail.has_users_of(*client).value(), true);
@@ -162,7 +162,7 @@ TEST_F(LongRunningBackup, NotesAChangeOfUsersThatNoSnapshotHas) {
     await_report([](const auto& report) { return report["waiting_bytes"] > 0; });
     program.reset();
     fs::rename(dir / "elsewhere", place);
-    ASSERT_TRUE(revisions::Spool(dir / "spool").send(*store, ""));
+    ASSERT_TRUE(backup::Spool(dir / "spool").send(*store, ""));
     EXPECT_TRUE(newest().has_stale_users);
 }
 
@@ -178,7 +178,7 @@ TEST_F(LongRunningBackup, SaysSoWhenAuthenticationLocksItOut) {
 
 TEST_F(RunningBackup, GivesALeaseNoMoreTimeThanItHad) {
     form();
-    revisions::TailWriter tail = new_tail();
+    backup::TailWriter tail = new_tail();
     put_with_lease_7(seconds(10));
     etcdctl("lease revoke 7");
     take_changes(tail);

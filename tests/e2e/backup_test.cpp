@@ -273,7 +273,7 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
         {.replicas = 3, .policy = "parallel", .set = {"backup_store=" + store.string()}});
     const auto await_read = [&](Revision revision) {
         cluster.await("the backup to read revision " + std::to_string(revision.value), [&] {
-            const auto position = revisions::Spool(cluster.layout().spool()).noted();
+            const auto position = backup::Spool(cluster.layout().spool()).noted();
             return position && position->reached >= revision;
         });
     };
@@ -319,7 +319,7 @@ TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
         const auto revision =
             std::get<Revision>(cluster.serving_client()->put(key, "value", seconds(30)));
         cluster.await("the backup to read " + key, [&] {
-            const auto position = revisions::Spool(cluster.layout().spool()).noted();
+            const auto position = backup::Spool(cluster.layout().spool()).noted();
             return position && position->reached >= revision;
         });
     };

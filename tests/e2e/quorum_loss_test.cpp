@@ -6,7 +6,7 @@
 #include <csignal>
 #include <optional>
 
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {

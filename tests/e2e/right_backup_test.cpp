@@ -101,12 +101,12 @@ struct RightBackup : testing::Test {
             other.put("evil", "value");
             return snapshot(other);
         }();
-        const fs::path file = store / revisions::manifest_object(stranger["name"]);
-        revisions::Manifest forged = *revisions::parse_manifest(text_of(file), "");
-        forged.origin = revisions::parse_manifest(claimed.dump(), "")->origin;
+        const fs::path file = store / backup::manifest_object(stranger["name"]);
+        backup::Manifest forged = *backup::parse_manifest(text_of(file), "");
+        forged.origin = backup::parse_manifest(claimed.dump(), "")->origin;
         forged.content.revision = Revision{revision};
         forged.signer.clear();
-        std::ofstream(file) << revisions::to_json(forged);
+        std::ofstream(file) << backup::to_json(forged);
     }
     std::string public_key() const {
         return *pki::public_signing_key(cluster.layout().pki() / pki::signing_key_file);
@@ -275,14 +275,14 @@ TEST_F(RightBackup, IsTheOneThatWasPlanned) {
     const std::string token = planned()["token"];
     cluster.put("evil", "value");
     const std::string other = snapshot(cluster)["name"];
-    const fs::path file = store / revisions::manifest_object(name);
-    revisions::Manifest forged = *revisions::parse_manifest(text_of(file), "");
-    const auto source = revisions::parse_manifest(text_of(store / (other + ".json")), "");
+    const fs::path file = store / backup::manifest_object(name);
+    backup::Manifest forged = *backup::parse_manifest(text_of(file), "");
+    const auto source = backup::parse_manifest(text_of(store / (other + ".json")), "");
     forged.sha256 = source->sha256;
     forged.size = source->size;
     forged.db_size = source->db_size;
     forged.signer.clear();
-    std::ofstream(file) << revisions::to_json(forged);
+    std::ofstream(file) << backup::to_json(forged);
     fs::rename(store / (other + ".db.zst"), store / (name + ".db.zst"));
     const Ran applied = cluster.command({"restore", "apply", "--token", token});
     EXPECT_EQ(applied.status, 7);

@@ -6,7 +6,7 @@
 #include <random>
 #include <thread>
 
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 #include "tests/support/seed.hpp"
 
@@ -253,7 +253,7 @@ TEST_F(LongKilledRollout, OfAnUpgradeEndsByItself) {
 
 TEST_F(LongKilledRollout, OfACaRotationEndsByItself) {
     form_of(3);
-    const auto ca = [&] { return pki::read_authority(cluster().layout().pki()).value().value(); };
+    const auto ca = [&] { return pki::read_ca(cluster().layout().pki()).value().value(); };
     for (int round = 0; round < rounds; round += 2) {
         ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--authority"}));
         ASSERT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);

@@ -47,7 +47,7 @@ std::string with_own_hash(const std::string& text) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    using namespace quorate::revisions;
+    using namespace quorate::backup;
     const std::string input(reinterpret_cast<const char*>(bytes), size);
     if (const auto manifest = parse_manifest(with_own_hash(input), "x"); manifest)
         if (to_json(*parse_manifest(to_json(*manifest), "x")) != to_json(*manifest))

@@ -8,7 +8,7 @@ foreach name, libraries : {
   'database': [adapters_disk],
   'journal_export': [adapters_journal],
   'journal_record': [replay_lib],
-  'kubernetes_object': [adapters_pod],
+  'kubernetes_object': [adapters_kube],
   'log': [adapters_disk],
   'report': [adapters_peer],
   'signed_record': [adapters_machine],

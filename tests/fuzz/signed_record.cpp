@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "adapters/places/machine/seal.hpp"
+#include "adapters/machine/seal.hpp"
 #include "tests/support/temp_dir.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {

@@ -26,7 +26,7 @@ kube_e2e = executable('kube_e2e',
   '../e2e/support/writer.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SOURCE_ROOT="' + source_root + '"',
-  link_with: [adapters_etcd, adapters_pod, adapters_pki, test_kine, test_process],
+  link_with: [adapters_etcd, adapters_kube, adapters_pki, test_kine, test_process],
   dependencies: [gtest_main, gmock, json, curl, threads])
 
 # Each case creates a cluster with the chart and removes it. These are the cases of a short run: clusters form under

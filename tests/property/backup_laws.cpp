@@ -25,7 +25,7 @@
 #include "tests/support/memory_store.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 namespace fs = std::filesystem;
@@ -53,8 +53,9 @@ std::vector<etcd::Change> any_history() {
         else
             keys.insert(change.key);
         const std::string value = std::to_string(i);
-        change.record = change.deletes ? record_of({.key = change.key})
-                                       : new_record(change.key, value, change.revision.value);
+        change.record = change.deletes
+                            ? revisions::record_of({.key = change.key})
+                            : revisions::new_record(change.key, value, change.revision.value);
         history.push_back(change);
     }
     return history;
@@ -63,7 +64,7 @@ std::vector<etcd::Change> any_history() {
 Records content_at(const std::vector<etcd::Change>& history, Revision at) {
     Records records;
     for (const etcd::Change& change : history)
-        if (change.revision <= at) records[key_of(change).bytes()] = change.record;
+        if (change.revision <= at) records[revisions::key_of(change).bytes()] = change.record;
     return records;
 }
 
@@ -84,7 +85,7 @@ const test::TempDir& place() {
 Manifest put_snapshot(store::ObjectStore& store, const std::vector<etcd::Change>& history,
                       Revision at) {
     const fs::path db = place() / "base.db";
-    SnapshotWriter writer(db);
+    revisions::SnapshotWriter writer(db);
     for (const auto& [key, record] : content_at(history, at))
         writer.add(key, record);
     RC_ASSERT(writer.finish().has_value());
@@ -92,7 +93,7 @@ Manifest put_snapshot(store::ObjectStore& store, const std::vector<etcd::Change>
     manifest.taken_at = begin + seconds(at.value);
     manifest.name = "20260921T000000." + std::to_string(100 + at.value) + "Z-r1";
     manifest.origin = {Lineage{"0c6e"}, Epoch{1}, "a", "3.6.16"};
-    manifest.content = *read_content(db);
+    manifest.content = *revisions::read_content(db);
     const auto stored = put_packed(store, manifest.name + ".db.zst", {}, [&](const auto& to) {
         std::ifstream file(db, std::ios::binary);
         const std::string bytes(std::istreambuf_iterator<char>(file), {});
@@ -324,4 +325,4 @@ RC_GTEST_PROP(BackupLaw, HasAllThatWasReadWhenTheStoreIsBack, ()) {
 }
 
 }  // namespace
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

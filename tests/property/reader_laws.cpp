@@ -18,7 +18,7 @@
 #include "adapters/disk/identity.hpp"
 #include "adapters/disk/snap.hpp"
 #include "adapters/disk/wal.hpp"
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
 #include "core/base/limits.hpp"
 #include "tests/contract/disk/files.hpp"
 #include "tests/property/law.hpp"

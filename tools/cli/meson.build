@@ -1,5 +1,4 @@
-# Shared by quorate and its simulator: the command line, exit codes, and the search for etcd and for free
-# ports.
+# Shared by quorate and its simulator: the command line, exit codes, and the search for free ports.
 cli11 = dependency('CLI11', include_type: 'system')
 
 # A library of its own: after a commit, only one small file is compiled again before the programs are linked.
@@ -7,6 +6,6 @@ commit_lib = static_library('commit', include_directories: root, cpp_args: '-DQU
   sources: vcs_tag(input: 'commit.cpp.in', output: 'commit.cpp', fallback: 'unknown',
     command: ['git', '--no-optional-locks', 'describe', '--always', '--dirty', '--exclude=*']))
 
-cli_lib = static_library('cli', 'command_line.cpp', 'duration.cpp', 'etcd_binary.cpp', 'exit.cpp', 'ports.cpp', 'printable.cpp',
+cli_lib = static_library('cli', 'command_line.cpp', 'duration.cpp', 'exit.cpp', 'ports.cpp', 'printable.cpp',
   include_directories: root,
   link_with: [commit_lib, adapters_process, adapters_settings, core_rules], dependencies: cli11, override_options: wait_for_others + together)

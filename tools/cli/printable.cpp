@@ -89,16 +89,6 @@ void print_only_text(std::ostream& stream) {
     stream.rdbuf(new Filter(stream.rdbuf()));
 }
 
-std::string as_word(const std::string& text) {
-    constexpr std::string_view plain =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_";
-    if (!text.empty() && text.find_first_not_of(plain) == std::string::npos) return text;
-    std::string word = "'";
-    for (const char c : text)
-        word += c == '\'' ? R"('\'')" : std::string(1, c);
-    return word + "'";
-}
-
 std::streambuf* unfiltered(const std::ostream& stream) {
     const auto* filter = dynamic_cast<const Filter*>(stream.rdbuf());
     return filter == nullptr ? stream.rdbuf() : filter->target();

@@ -5,6 +5,7 @@
 #include <ostream>
 #include <string>
 #include <string_view>
+#include "adapters/base/wording.hpp"
 
 namespace quorate::cli {
 
@@ -23,8 +24,5 @@ class Printable {
 void print_only_text(std::ostream& stream);
 // The way around it, for a file that is written to standard output.
 std::streambuf* unfiltered(const std::ostream& stream);
-
-// As one word of a command line that a person may copy to a shell.
-std::string as_word(const std::string& text);
 
 }  // namespace quorate::cli

@@ -8,22 +8,23 @@
 #include <utility>
 
 #include "adapters/backup/snapshot.hpp"
+#include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/base/own_program.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/kube/backup_secrets.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/object_store/remote.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/machine/file_lock.hpp"
-#include "adapters/places/pod/backup_secrets.hpp"
-#include "adapters/places/pod/client_secret.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/process/init.hpp"
-#include "tools/cli/own_program.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/source.hpp"
 
@@ -42,8 +43,8 @@ agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
     agent::BackupSpec backup;
     backup.settings = config / "backup.json";
     backup.credentials = pod_credentials_dir;
-    backup.signing_key = std::filesystem::path(pod_pki_dir) / pki::signing_key_file;
-    backup.report = std::filesystem::path(pod_run_dir) / "backup.json";
+    backup.signing_key = std::filesystem::path(kube::pod_pki_dir) / pki::signing_key_file;
+    backup.report = std::filesystem::path(kube::pod_run_dir) / "backup.json";
     backup.program.name = "backup";
     backup.program.program = own_program();
     backup.program.arguments = {"--spool", pod_spool_dir};
@@ -66,9 +67,9 @@ Result<void> fetch_credentials(const kube::Client& client, const kube::Names& na
 // The backup's pod gets a client certificate, and never the CA's key. It has the agents' name,
 // because etcd gives snapshots only to a user with the role root.
 Result<void> keep_backup_pod_certificate(const kube::Client& client, const kube::Names& names) {
-    const auto authority = pki::read_authority(pod_pki_dir);
+    const auto authority = pki::read_ca(kube::pod_pki_dir);
     if (!authority) return tl::unexpected(authority.error());
-    if (!*authority) return unavailable("holds no CA yet", pod_pki_dir);
+    if (!*authority) return unavailable("holds no CA yet", kube::pod_pki_dir);
     return kube::ensure_client_secret(client, names, backup_pod_client, **authority, clock::wall(),
                                       backup_secret_deadline, pki::client_name);
 }
@@ -96,13 +97,13 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
     if (status.epoch > Epoch{1}) return {};  // it was restored or rebuilt
     const auto opened = store::open_store(settings.store);
     if (!opened) return tl::unexpected(opened.error());
-    const auto listed = revisions::list_snapshots(**opened);
+    const auto listed = backup::list_snapshots(**opened);
     if (!listed) return tl::unexpected(listed.error());
-    for (const revisions::Manifest& one : listed->snapshots)
+    for (const backup::Manifest& one : listed->snapshots)
         if (one.origin.lineage == status.lineage) return {};
     const std::string& home = status.home;
     const std::size_t slash = home.find('/');
-    return check_new_cluster_beside(
+    return agent::check_new_cluster_beside(
         settings.store, "to restore it, run kubectl quorate restore plan " + settings.store + " " +
                             home.substr(slash + 1) + " --namespace " + home.substr(0, slash) +
                             "; to back up this cluster beside it, run helm upgrade with "
@@ -111,7 +112,7 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
 
 Exit run_backup_pod(const std::filesystem::path& config) {
     // The verbs in this pod find their cluster as those in an agent's pod do.
-    const machine::Layout layout(pod_run_dir);
+    const machine::Layout layout(kube::pod_run_dir);
     if (auto made = make_directory(layout.cluster()); !made)
         return fail(Exit::failed, made.error());
     if (auto noted = replace_file(layout.pod(), "backup\n"); !noted)
@@ -199,7 +200,7 @@ Result<void> with_begin_variables(const agent::BackupSpec& backup,
                                                .value_or(std::nullopt)
                                                .value_or(agent::BackupSettings());
     // A replica that only restarts must not wait for the API server.
-    const std::filesystem::path volume = pod_data_dir;
+    const std::filesystem::path volume = kube::pod_data_dir;
     const bool may_begin = !present(volume / "etcd" / "member");
     if (may_begin && settings.enabled && settings.pod.empty()) {
         (*variables)["QUORATE_BACKUP_STORE"] = settings.store;

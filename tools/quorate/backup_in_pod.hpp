@@ -9,8 +9,8 @@
 #include <memory>
 
 #include "adapters/agent/backup.hpp"
-#include "adapters/places/pod/client.hpp"
-#include "adapters/places/pod/store.hpp"
+#include "adapters/kube/client.hpp"
+#include "adapters/kube/store.hpp"
 #include "tools/cli/command_line.hpp"
 
 namespace quorate::cli {

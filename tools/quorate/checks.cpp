@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "adapters/base/files.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/client_env.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/ports.hpp"
-#include "tools/quorate/backup_setup.hpp"
-#include "tools/quorate/client_env.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -108,7 +108,7 @@ Result<void> check_directory(const machine::Layout& layout, bool ports_are_named
     return {};
 }
 
-Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims) {
+Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal, PortClaims* claims) {
     const machine::Ports ports = machine::ports_of(setup.port_base, ordinal);
     std::vector<std::uint16_t> needed{ports.client, ports.peer, ports.metrics};
     if (setup.choices.peers_over == agent::PeersOver::tcp) needed.push_back(ports.agent);

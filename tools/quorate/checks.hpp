@@ -5,9 +5,9 @@
 #include <cstdint>
 
 #include "adapters/base/result.hpp"
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "tools/cli/ports.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
 
@@ -19,7 +19,8 @@ Result<void> check_port_base(std::int64_t base);
 Result<void> check_directory(const machine::Layout& layout, bool ports_are_named);
 
 // The ports of one replica are free. With `claims`, they are claimed too.
-Result<void> check_ports_of(const Setup& setup, Ordinal ordinal, PortClaims* claims = nullptr);
+Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal,
+                            PortClaims* claims = nullptr);
 
 // The disk has room for the files that new replicas preallocate.
 Result<void> check_space(const machine::Layout& layout, std::uint32_t replicas);

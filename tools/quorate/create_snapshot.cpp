@@ -4,20 +4,20 @@
 #include <iostream>
 
 #include "adapters/backup/manifest.hpp"
+#include "adapters/backup/prune.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/prune.hpp"
 
 namespace quorate::cli {
 namespace {
 
 void warn_of_own_volume(const std::string& store) {
-    if (store.starts_with(store::in_pod) && present(pod_data_dir) &&
-        on_one_mount(store.substr(store::in_pod.size()), pod_data_dir))
+    if (store.starts_with(store::in_pod) && present(kube::pod_data_dir) &&
+        on_one_mount(store.substr(store::in_pod.size()), kube::pod_data_dir))
         warn(store +
              ": is on this replica's volume, so the snapshots would be lost if the volume is lost");
 }
@@ -39,7 +39,7 @@ Exit create_snapshot(const NewSnapshotArguments& arguments, const std::filesyste
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
     warn_of_own_volume(arguments.store);
-    const auto keep = retention_of(arguments.keep);
+    const auto keep = backup::retention_of(arguments.keep);
     if (!keep) return fail(Exit::usage, keep.error());
     const auto member = find();
     if (!member)
@@ -53,18 +53,18 @@ Exit create_snapshot(const NewSnapshotArguments& arguments, const std::filesyste
             return fail(Exit::refused, agreed.error());
     }
     const Instant began = clock::since_boot();
-    const auto made = member->client ? revisions::take_snapshot(*member->client, member->origin,
-                                                                **store, workplace, *protection)
-                                     : revisions::take_snapshot(member->snapshot, member->origin,
-                                                                **store, *protection);
+    const auto made = member->client ? backup::take_snapshot(*member->client, member->origin,
+                                                             **store, workplace, *protection)
+                                     : backup::take_snapshot(member->snapshot, member->origin,
+                                                             **store, *protection);
     if (!made && made.error().where == "the store")
         return fail(Exit::usage, arguments.store + ": " + made.error().what);
     if (!made) return fail(Exit::failed, made.error());
-    const revisions::Manifest& taken = made->manifest;
-    if (auto tidy = tidy_after(taken, **store, *keep); !tidy)
+    const backup::Manifest& taken = made->manifest;
+    if (auto tidy = tidy_after(taken, **store, *keep, warn); !tidy)
         return fail(Exit::failed, tidy.error());
     if (arguments.output == "json") {
-        std::cout << revisions::to_json(taken) << std::flush;
+        std::cout << backup::to_json(taken) << std::flush;
         return Exit::ok;
     }
     const auto seconds_taken = static_cast<double>((clock::since_boot() - began).us) / 1e6;

@@ -1,7 +1,5 @@
 #include "tools/quorate/home.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,45 +31,7 @@ std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
 }  // namespace
 
 std::string default_dir() {
-    return is_pod(machine::Layout(pod_run_dir)) ? pod_run_dir : "quorate-data";
-}
-
-bool is_pod(const machine::Layout& layout) {
-    std::error_code error;
-    return std::filesystem::exists(layout.pod(), error);
-}
-
-machine::Layout home_at(const std::string& dir) {
-    std::error_code error;
-    std::filesystem::path path = std::filesystem::absolute(dir, error).lexically_normal();
-    if (!path.has_filename()) path = path.parent_path();  // "D/" is D
-    return machine::Layout(path);
-}
-
-std::string in_dir(const machine::Layout& layout) {
-    return " --dir " + as_word(layout.root().string());
-}
-
-bool is_held(const std::filesystem::path& lock) {
-    const int fd = ::open(lock.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return false;
-    const bool held = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    ::close(fd);
-    return held;
-}
-
-std::vector<std::string> whole_environment() {
-    std::vector<std::string> all;
-    for (char** variable = environ; *variable != nullptr; ++variable)
-        all.emplace_back(*variable);
-    return all;
-}
-
-std::optional<pid_t> running_up(const machine::Layout& layout) {
-    if (!is_held(layout.up_lock())) return std::nullopt;
-    const auto content = read_file(layout.up_lock());
-    if (!content || !*content) return std::nullopt;
-    return static_cast<pid_t>(std::strtol((*content)->c_str(), nullptr, 10));
+    return is_pod(machine::Layout(kube::pod_run_dir)) ? kube::pod_run_dir : "quorate-data";
 }
 
 Result<void> must_own(const machine::Layout& layout) {

@@ -4,8 +4,8 @@
 
 #include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
+#include "tools/cli/umask.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
-#include "tools/quorate/umask.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace {

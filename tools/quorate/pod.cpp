@@ -18,15 +18,15 @@
 #include "adapters/base/replica_name.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/config/vcluster/config.hpp"
+#include "adapters/kube/access.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/quantity.hpp"
 #include "adapters/peer/signed_report.hpp"
-#include "adapters/places/pod/access.hpp"
-#include "adapters/places/pod/client_secret.hpp"
-#include "adapters/places/pod/pki.hpp"
-#include "adapters/places/pod/quantity.hpp"
 #include "adapters/places/pod_place.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/container/first_process.hpp"
 #include "tools/quorate/home.hpp"
@@ -156,7 +156,7 @@ Result<void> certificates(const kube::Client& client, const Pod& pod,
                           const std::function<bool()>& in_vain) {
     std::string last_printed;
     for (;;) {
-        auto authority = kube::ensure_authority(client, pod.names, wanted.dir);
+        auto authority = kube::ensure_ca(client, pod.names, wanted.dir);
         if (authority) break;
         if (authority.error().kind == FailureKind::refused || in_vain()) return authority;
         // Without an authority nothing can be started, so nothing is lost by waiting.
@@ -199,7 +199,7 @@ void keep_secret(std::shared_ptr<const kube::Client> client, const kube::Names& 
     certificates.period = minutes(1);
     certificates.renew = [client = std::move(client), names, dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
-        const auto kept = kube::ensure_authority(*client, names, dir);
+        const auto kept = kube::ensure_ca(*client, names, dir);
         if (auto renewed = renew(); !renewed) return renewed;
         // Without the API server, the files on the volume stay in use.
         if (!kept && kept.error().kind == FailureKind::refused) return kept;
@@ -214,7 +214,7 @@ void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube:
     certificates.renew = [client = std::move(client), names, list, dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
         Result<void> result = renew();
-        const auto authority = pki::read_authority(dir);
+        const auto authority = pki::read_ca(dir);
         if (!result || !authority || !*authority) return result;
         std::istringstream clients(read_file(list).value_or(std::nullopt).value_or(""));
         for (std::string name; clients >> name;) {
@@ -229,14 +229,14 @@ void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube:
 
 agent::PodPlace::Spec spec_of(const Pod& pod, std::shared_ptr<const kube::Client> client,
                               Span desired_wait) {
-    const machine::Layout run(pod_run_dir);
-    const agent::Paths paths = agent::paths_in_pod(pod_data_dir, run, pod.self);
+    const machine::Layout run(kube::pod_run_dir);
+    const agent::Paths paths = agent::paths_in_pod(kube::pod_data_dir, run, pod.self);
     return {.client = std::move(client),
             .names = pod.names,
             .service = pod.service,
             .self = pod.self,
             .uid = variable("POD_UID", "").value_or(""),
-            .data = pod_data_dir,
+            .data = kube::pod_data_dir,
             .run = run,
             .desired_wait = desired_wait,
             .seal = machine::Seal(paths.pki, [](const std::string& line) { warn(line); }),
@@ -270,7 +270,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     if (!made) return fail(Exit::usage, made.error());
     const std::shared_ptr<const kube::Client> client = std::move(*made);
 
-    const machine::Layout run(pod_run_dir);
+    const machine::Layout run(kube::pod_run_dir);
     std::error_code error;
     std::filesystem::create_directories(run.cluster(), error);
     const std::string name = pod->names.statefulset + "-" + std::to_string(pod->self.value);
@@ -291,7 +291,7 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     config.extra_arguments = configured->choices.etcd_arguments;
     config.journal_bytes_max = configured->choices.journal_bytes_max.value;
     config.desired_wait = configured->choices.desired_wait;
-    if (const auto size = agent::size_of_volume(pod_data_dir)) {
+    if (const auto size = agent::size_of_volume(kube::pod_data_dir)) {
         const auto claim = kube::parse_quantity(variable("QUORATE_VOLUME_SIZE", "").value_or(""));
         agent::QuotaChoice quota =
             agent::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
@@ -309,7 +309,8 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
     PodMigration migration(*deployed, store, place.notices());
     // Runs both at once, since they wait for different things: the API, the disk, a program.
     const auto prepare = [&](agent::AgentConfig& agent) {
-        const auto asked = std::async(std::launch::async, find_etcd, configured->etcd).share();
+        const auto asked =
+            std::async(std::launch::async, process::find_etcd, configured->etcd).share();
         const auto ready = certificates(*client, *pod, *agent.certificates, [&asked] {
             return asked.wait_for(std::chrono::seconds(0)) == std::future_status::ready &&
                    !asked.get();
@@ -336,19 +337,19 @@ Exit run_agent_in_pod(const std::filesystem::path& config_file,
 
 }  // namespace
 
-Result<void> take_authority_in_pod(const std::filesystem::path& dir) {
+Result<void> take_ca_in_pod(const std::filesystem::path& dir) {
     const auto pod = this_pod();
     if (!pod) return tl::unexpected(pod.error());
     auto access = kube::in_cluster();
     if (!access) return tl::unexpected(access.error());
     const auto client = kube::Client::create(std::move(*access));
     if (!client) return tl::unexpected(client.error());
-    return kube::take_authority(**client, pod->names, dir);
+    return kube::take_ca(**client, pod->names, dir);
 }
 
 Result<std::filesystem::path> program_in_image(const std::string& name) {
     std::filesystem::path program = name;
-    if (!program.has_parent_path()) program = in_path(name).value_or("");
+    if (!program.has_parent_path()) program = process::in_path(name).value_or("");
     std::error_code none;
     if (!std::filesystem::is_regular_file(program, none) || ::access(program.c_str(), X_OK) != 0)
         return refused(
@@ -368,7 +369,8 @@ Exit run_in_pod(const std::filesystem::path& config, const std::vector<std::stri
     spec.agent_arguments = {"run", "--config", config};
     if (!command.empty()) spec.agent_arguments.emplace_back("--");
     spec.agent_arguments.insert(spec.agent_arguments.end(), command.begin(), command.end());
-    spec.paths = agent::paths_in_pod(pod_data_dir, machine::Layout(pod_run_dir), pod->self);
+    spec.paths =
+        agent::paths_in_pod(kube::pod_data_dir, machine::Layout(kube::pod_run_dir), pod->self);
     spec.network = agent::network_in_pod({pod->names.statefulset, pod->service, pod->names.space});
     spec.has_control_plane = !command.empty();
     return static_cast<Exit>(run_first_process(spec));

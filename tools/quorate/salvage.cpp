@@ -10,20 +10,20 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/vcluster/config.hpp"
-#include "adapters/places/machine/record.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"
 #include "core/rules/backup/choice.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/restore.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/apply.hpp"
@@ -38,8 +38,8 @@ using Json = nlohmann::json;
 
 constexpr Span read_in_pod_deadline = hours(1);  // copies each database several times
 
-Result<Setup> setup_in(const machine::Layout& layout) {
-    const auto setup = read_setup(layout.setup());
+Result<machine::Setup> setup_in(const machine::Layout& layout) {
+    const auto setup = machine::read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     if (!*setup) return refused("is missing; run quorate up", layout.setup());
     return **setup;
@@ -97,23 +97,23 @@ class SalvageReader {
             with_parent({{record_.lineage, record_.epoch, record_.cluster_id},
                          content->revision,
                          std::max(content->revision, backup_revision_)},
-                        revisions::ancestry_in(content->ancestry, record_.lineage, record_.epoch));
+                        backup::ancestry_in(content->ancestry, record_.lineage, record_.epoch));
         return file;
     }
 
   private:
     fs::path backup_file() const { return scratch_ / "backup.db"; }
 
-    Result<SurveyedVolume> volume_here(Ordinal replica) const {
+    Result<agent::SurveyedVolume> volume_here(Ordinal replica) const {
         const auto setup = setup_in(*target_.home());
         if (!setup) return tl::unexpected(setup.error());
-        const auto etcd = find_etcd(etcd_of(*setup, replica).string());
+        const auto etcd = process::find_etcd(etcd_of(*setup, replica).string());
         if (!etcd) return tl::unexpected(etcd.error());
-        return SurveyedVolume{{target_.home()->replica(replica)},
-                              record_.lineage,
-                              record_.epoch,
-                              *etcd,
-                              scratch_ / "replay"};
+        return agent::SurveyedVolume{{target_.home()->replica(replica)},
+                                     record_.lineage,
+                                     record_.epoch,
+                                     *etcd,
+                                     scratch_ / "replay"};
     }
 
     kubectl::Words read_command() const {
@@ -126,13 +126,13 @@ class SalvageReader {
                 std::to_string(record_.epoch.value)};
     }
 
-    Result<VolumeSurvey> survey(const kubectl::Pod& pod) const {
+    Result<agent::VolumeSurvey> survey(const kubectl::Pod& pod) const {
         if (target_.home()) {
             const auto volume = volume_here(pod.ordinal);
             return volume ? survey_volume(*volume) : tl::unexpected(volume.error());
         }
         const auto said = target_.cluster()->exec(pod, read_command(), -1, read_in_pod_deadline);
-        return said ? survey_in(json_in(*said)) : tl::unexpected(said.error());
+        return said ? agent::survey_in(json_in(*said)) : tl::unexpected(said.error());
     }
 
     Result<void> write(const SourceDetails& source, const fs::path& to) const {
@@ -165,13 +165,13 @@ class SalvageReader {
                    !reached) {
             return tl::unexpected(reached.error());
         }
-        const auto fetched = fetch(source, backup_file());
+        const auto fetched = fetch_source(source, backup_file(), warn);
         if (!fetched) return tl::unexpected(fetched.error());
         if (!fetched->cluster.value.empty() && fetched->cluster != record_.lineage)
             return refused("has no backup of this cluster", source.place);
         const auto content = revisions::read_content(backup_file());
         if (!content) return tl::unexpected(content.error());
-        const auto digest = digest_of_database(backup_file());
+        const auto digest = agent::digest_of_database(backup_file());
         if (!digest) return tl::unexpected(digest.error());
         backup_ancestry_ = fetched->ancestry;
         backup_revision_ = content->revision;
@@ -239,11 +239,11 @@ struct ReadArguments {
     std::uint64_t epoch = 0;
     std::string source;
     std::string digest;
-    std::string volume = pod_data_dir;
+    std::string volume = kube::pod_data_dir;
     std::string etcd;
 };
 
-Result<void> print_source(const SurveyedVolume& volume, const ReadArguments& arguments) {
+Result<void> print_source(const agent::SurveyedVolume& volume, const ReadArguments& arguments) {
     const fs::path file = volume.scratch / "salvaged.db";
     if (auto written = write_source(volume, arguments.source, arguments.digest, file); !written)
         return written;
@@ -259,13 +259,13 @@ Exit read_volume(ReadArguments arguments) {
         if (!configured) return fail(Exit::usage, configured.error());
         arguments.etcd = configured->etcd;
     }
-    const auto etcd = find_etcd(arguments.etcd);
+    const auto etcd = process::find_etcd(arguments.etcd);
     if (!etcd) return fail(Exit::usage, etcd.error());
     const disk::Volume root{arguments.volume};
     // The volume is the only place in a pod that has room for a database.
     const Scratch scratch(scratch_path(disk::workplace(root), "salvage"));
-    const SurveyedVolume volume{root, Lineage{arguments.lineage}, Epoch{arguments.epoch}, *etcd,
-                                scratch.path()};
+    const agent::SurveyedVolume volume{root, Lineage{arguments.lineage}, Epoch{arguments.epoch},
+                                       *etcd, scratch.path()};
     if (!arguments.source.empty()) {
         const auto sent = print_source(volume, arguments);
         return sent ? Exit::ok : fail(Exit::failed, sent.error());

@@ -125,10 +125,10 @@ SalvagePlan plan_salvage(const ClusterRecord& record, const std::vector<Surveyed
             plan.left_out.push_back(prefix + line);
         for (const std::string& line : survey->failures)
             plan.obstacles.push_back({named({replica}), "a source could not be made: " + line});
-        for (const FoundLog& log : survey->logs)
+        for (const agent::FoundLog& log : survey->logs)
             if (is_of_this_epoch(log.origin, record))
                 reached.insert(reached.end(), {log.last, LogPosition{Term{}, log.commit}});
-        for (const FoundSource& found : survey->sources) {
+        for (const agent::FoundSource& found : survey->sources) {
             const std::string name = prefix + found.source.name;
             if (!is_of_this_epoch(found.origin, record)) {
                 plan.left_out.push_back(name + ": is not known to be of this cluster and epoch");

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "adapters/seed/volume_survey.hpp"
 #include "adapters/status/merge.hpp"
 #include "core/rules/backup/losses.hpp"
 #include "core/rules/backup/salvage_ranking.hpp"
-#include "tools/quorate/volume_survey.hpp"
 
 namespace quorate::cli {
 
@@ -45,7 +45,7 @@ struct SalvagePlan {
 
 struct SurveyedReplica {
     Ordinal replica;
-    Result<VolumeSurvey> survey;
+    Result<agent::VolumeSurvey> survey;
 };
 
 struct SurveyedBackup {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 
 namespace quorate::xv {
 

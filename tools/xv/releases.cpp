@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "adapters/process/etcd_binary.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "tools/cli/etcd_binary.hpp"
 
 namespace quorate::xv {
 namespace {
@@ -31,7 +31,7 @@ fs::path built() {
 std::vector<Release> releases_at_hand() {
     std::vector<Release> all;
     const auto add = [&](const std::string& path) {
-        const auto found = cli::find_etcd(path);
+        const auto found = process::find_etcd(path);
         if (!found) return;
         const auto same = [&](const Release& one) { return one.version == found->version; };
         if (std::none_of(all.begin(), all.end(), same))

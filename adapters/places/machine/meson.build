@@ -1,4 +1,4 @@
-adapters_machine = static_library('adapters_machine',
-  'desired.cpp', 'file_lock.cpp', 'layout.cpp', 'lease.cpp', 'record.cpp', 'seal.cpp', 'sockets.cpp', 'store.cpp',
-  include_directories: root, link_with: [adapters_clock, adapters_files, core_wire],
-  dependencies: [json, openssl], override_options: light + together)
+adapters_machine_place = static_library('adapters_machine_place',
+  'backup_setup.cpp', 'beginning.cpp', 'client_env.cpp', 'generations.cpp', 'setup.cpp', 'supervisor.cpp',
+  include_directories: root, link_with: [adapters_agent, adapters_migration],
+  dependencies: [json, threads], override_options: light + together)

@@ -12,8 +12,8 @@
 
 #include <sstream>
 
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/store.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/store.hpp"
 #include "adapters/places/machine_place.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/recorded_process.hpp"

@@ -8,9 +8,9 @@
 #include <filesystem>
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/record.hpp"
-#include "adapters/places/machine/store.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/machine/store.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::agent {

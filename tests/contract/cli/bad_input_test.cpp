@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 #include "tests/contract/cli/exit_codes.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/support/process.hpp"

@@ -5,7 +5,7 @@
 #include <ctime>
 #include <fstream>
 
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
 #include "tests/contract/cli/exit_codes.hpp"
 #include "tests/support/process.hpp"

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <thread>
 
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/record.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/record.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/e2e/support/writer.hpp"
 #include "tests/support/etcd.hpp"
@@ -130,7 +130,7 @@ TEST_P(FromKineIn, EveryRevisionIsInEtcdBeforeTheFilesAreRenamed) {
     EXPECT_THAT(pod.said(), HasSubstr("notice Migrated: the migration to etcd is complete: "));
     for (const char* part : {"", "-wal", "-shm"})
         EXPECT_FALSE(fs::exists(file.string() + part)) << part;
-    EXPECT_EQ(replay_migration(MigrationFiles(pod.volume), true), Exit::ok);
+    EXPECT_EQ(replay_migration(migration::MigrationFiles(pod.volume), true), Exit::ok);
 
     // The way back: nothing is missing in what was renamed.
     test::Kine kine(pod.dir.path(), test::kine_in(renamed));

@@ -8,8 +8,8 @@
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/places/machine_place.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "tests/support/environment.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/migration/in_pod.hpp"
 
@@ -65,7 +65,7 @@ class PrintingPlace final : public agent::Place {
 };
 
 agent::AgentConfig config_at(const agent::Place& place, Ordinal self) {
-    const auto etcd = find_etcd(test::variable("QUORATE_ETCD")).value();
+    const auto etcd = process::find_etcd(test::variable("QUORATE_ETCD")).value();
     agent::AgentConfig config;
     config.self = self;
     config.tls = false;

@@ -7,19 +7,19 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/seed/consent.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
-#include "tools/cli/etcd_binary.hpp"
 
 namespace quorate::agent {
 namespace {
 
 struct RestoredData : testing::Test {
     void SetUp() override {
-        const auto etcd = cli::find_etcd(test::variable("QUORATE_ETCD"));
+        const auto etcd = process::find_etcd(test::variable("QUORATE_ETCD"));
         job.command = {id, Lineage{"ours"}, Epoch{2}, "ours-2", "q-0", "http://127.0.0.1:2380", {}};
         job.seed = {volume, Bytes{2ULL << 30}};
         job.etcd = etcd->path;

@@ -1,5 +1,5 @@
 // A data directory whose etcd is started in the middle of a migration.
-#include "tools/quorate/migration/stopped_etcd.hpp"
+#include "adapters/migration/stopped_etcd.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,8 +13,8 @@ TEST(StoppedEtcd, WritesAfterTheCopyAreNeverLeftBehind) {
     etcd::test::Cluster old({});
     etcd::test::Member& member = old.at(0);
     member.kill();
-    const auto opened = stopped_etcd(old.dir() / member.name(), test::variable("QUORATE_ETCD"),
-                                     old.dir() / "scratch");
+    const auto opened = migration::stopped_etcd(
+        old.dir() / member.name(), test::variable("QUORATE_ETCD"), old.dir() / "scratch");
     ASSERT_TRUE(opened) << opened.error().what;
     migration::Source& source = **opened;
     ASSERT_TRUE(source.copy(old.dir() / "first"));

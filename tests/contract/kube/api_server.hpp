@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "adapters/places/pod/client.hpp"
+#include "adapters/kube/client.hpp"
 #include "tests/support/etcd.hpp"
 
 namespace quorate::kube::test {

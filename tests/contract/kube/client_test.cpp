@@ -1,5 +1,5 @@
 // The Kubernetes API as the agent uses it, against a real API server.
-#include "adapters/places/pod/client.hpp"
+#include "adapters/kube/client.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,9 +11,9 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/places/pod/pki.hpp"
-#include "adapters/places/pod/store.hpp"
-#include "adapters/places/pod/watch.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/store.hpp"
+#include "adapters/kube/watch.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
 namespace quorate::kube {
@@ -94,7 +94,7 @@ TEST_F(ApiCalls, AnAuthorityThatDidNotSignTheServerIsNotBelieved) {
     const TempDir home;
     const auto dir = home / "pki";
     Access access = shared_server().access();
-    ASSERT_TRUE(ensure_authority(*shared_server().client(), {fresh_name(), "default"}, dir));
+    ASSERT_TRUE(ensure_ca(*shared_server().client(), {fresh_name(), "default"}, dir));
     access.ca = dir / "ca.crt";
     const auto client = *Client::create(access);
     const auto answer = client->get(config_map("any"), Read::quorum, patience);
@@ -266,8 +266,8 @@ TEST_F(AuthoritySecret, IsMadeByTheFirstAndTakenByTheOthers) {
     const Names names{fresh_name(), "default"};
     const auto first = home / "first";
     const auto second = home / "second";
-    ASSERT_TRUE(ensure_authority(*client, names, first));
-    ASSERT_TRUE(ensure_authority(*client, names, second));
+    ASSERT_TRUE(ensure_ca(*client, names, first));
+    ASSERT_TRUE(ensure_ca(*client, names, second));
     EXPECT_EQ(*read_file(first / "ca.crt"), *read_file(second / "ca.crt"));
     EXPECT_EQ(*read_file(first / "ca.key"), *read_file(second / "ca.key"));
 }
@@ -279,9 +279,8 @@ TEST_F(AuthoritySecret, OfManyThatBeginAtOnceOneWins) {
     for (int i = 0; i < 5; ++i)
         dirs.push_back(home / std::to_string(i));
     for (const auto& dir : dirs)
-        agents.emplace_back([&names, dir] {
-            EXPECT_TRUE(ensure_authority(*shared_server().client(), names, dir));
-        });
+        agents.emplace_back(
+            [&names, dir] { EXPECT_TRUE(ensure_ca(*shared_server().client(), names, dir)); });
     for (auto& agent : agents)
         agent.join();
     std::set<std::string> authorities;
@@ -296,28 +295,28 @@ TEST_F(AuthoritySecret, ThatIsGoneIsWrittenAgainByAVolumeThatHoldsIt) {
     const Names names{fresh_name(), "default"};
     const auto first = home / "first";
     const auto empty = home / "empty";
-    ASSERT_TRUE(ensure_authority(*client, names, first));
+    ASSERT_TRUE(ensure_ca(*client, names, first));
     ClusterRecord record;
     record.revision = RecordRevision{1};
     ASSERT_TRUE(ObjectStore(client, names, Ordinal{0}, patience).swap({{}, record, {}}));
-    ASSERT_TRUE(client->remove(authority_secret_of(names), patience)->ok());
-    const auto made = ensure_authority(*client, names, empty);
+    ASSERT_TRUE(client->remove(ca_secret_of(names), patience)->ok());
+    const auto made = ensure_ca(*client, names, empty);
     ASSERT_FALSE(made) << "the members that run would trust no other authority";
     EXPECT_EQ(FailureKind::unavailable, made.error().kind);
-    ASSERT_TRUE(ensure_authority(*client, names, first));
-    ASSERT_TRUE(ensure_authority(*client, names, empty));
+    ASSERT_TRUE(ensure_ca(*client, names, first));
+    ASSERT_TRUE(ensure_ca(*client, names, empty));
     EXPECT_EQ(*read_file(first / "ca.crt"), *read_file(empty / "ca.crt"));
 }
 
 TEST_F(AuthoritySecret, OfAnotherClusterIsRefusedAndNothingIsReplaced) {
     const auto client = shared_server().client();
     const auto dir = home / "pki";
-    ASSERT_TRUE(ensure_authority(*client, {fresh_name(), "default"}, dir));
+    ASSERT_TRUE(ensure_ca(*client, {fresh_name(), "default"}, dir));
     const auto before = *read_file(dir / "ca.crt");
     const Names other{fresh_name(), "default"};
     const auto elsewhere = home / "elsewhere";
-    ASSERT_TRUE(ensure_authority(*client, other, elsewhere));
-    const auto refused = ensure_authority(*client, other, dir);
+    ASSERT_TRUE(ensure_ca(*client, other, elsewhere));
+    const auto refused = ensure_ca(*client, other, dir);
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().kind, FailureKind::refused);
     EXPECT_THAT(refused.error().what, HasSubstr(other.statefulset + "-etcd-certs"));
@@ -328,42 +327,42 @@ TEST_F(AuthoritySecret, OfAnotherClusterIsRefusedAndNothingIsReplaced) {
 TEST_F(AuthoritySecret, AgentsFollowEachStepAlsoAfterTheyWereAway) {
     const auto client = shared_server().client();
     const Names names{fresh_name(), "default"};
-    const Resource resource = authority_secret_of(names);
+    const Resource resource = ca_secret_of(names);
     const auto near = home / "near";
     const auto away = home / "away";
-    ASSERT_TRUE(ensure_authority(*client, names, near));
-    ASSERT_TRUE(ensure_authority(*client, names, away));
-    pki::Authority authority = *pki::read_authority(near).value();
+    ASSERT_TRUE(ensure_ca(*client, names, near));
+    ASSERT_TRUE(ensure_ca(*client, names, away));
+    pki::Ca authority = *pki::read_ca(near).value();
     const Json first = client->get(resource, Read::quorum, patience)->body;
-    const auto put = [&](const pki::Authority& next) {
+    const auto put = [&](const pki::Ca& next) {
         Json secret = client->get(resource, Read::quorum, patience)->body;
         secret["data"] = data_of(next);
         ASSERT_TRUE(client->replace(resource, secret, patience)->ok());
     };
-    for (const auto step : {+[](const pki::Authority& now) { return pki::trust_next(now); },
-                            +[](const pki::Authority& now) { return pki::sign_by_next(now); },
-                            +[](const pki::Authority& now) { return pki::forget_former(now); }}) {
+    for (const auto step : {+[](const pki::Ca& now) { return pki::trust_next(now); },
+                            +[](const pki::Ca& now) { return pki::sign_by_next(now); },
+                            +[](const pki::Ca& now) { return pki::forget_former(now); }}) {
         authority = step(authority).value();
         put(authority);
-        ASSERT_TRUE(take_authority(*client, names, near));
-        EXPECT_EQ(*pki::read_authority(near).value(), authority);
+        ASSERT_TRUE(take_ca(*client, names, near));
+        EXPECT_EQ(*pki::read_ca(near).value(), authority);
     }
-    ASSERT_TRUE(ensure_authority(*client, names, away));
-    EXPECT_EQ(*pki::read_authority(away).value(), authority);
+    ASSERT_TRUE(ensure_ca(*client, names, away));
+    EXPECT_EQ(*pki::read_ca(away).value(), authority);
     // An old copy of the Secret removes nothing.
     Json old = client->get(resource, Read::quorum, patience)->body;
     old["data"] = first["data"];
     ASSERT_TRUE(client->replace(resource, old, patience)->ok());
-    ASSERT_TRUE(ensure_authority(*client, names, near));
-    EXPECT_EQ(*pki::read_authority(near).value(), authority);
+    ASSERT_TRUE(ensure_ca(*client, names, near));
+    EXPECT_EQ(*pki::read_ca(near).value(), authority);
 }
 
 TEST_F(AuthoritySecret, AReaderThatNeedsTheNewestDoesNotTakeSilenceForAnAnswer) {
     const Names names{fresh_name(), "default"};
     const auto dir = home / "pki";
-    ASSERT_TRUE(ensure_authority(*shared_server().client(), names, dir));
-    EXPECT_TRUE(ensure_authority(*shared_server().client("unprivileged"), names, dir));
-    EXPECT_FALSE(take_authority(*shared_server().client("unprivileged"), names, dir));
+    ASSERT_TRUE(ensure_ca(*shared_server().client(), names, dir));
+    EXPECT_TRUE(ensure_ca(*shared_server().client("unprivileged"), names, dir));
+    EXPECT_FALSE(take_ca(*shared_server().client("unprivileged"), names, dir));
 }
 
 // L8: an authority on the volume needs no API server, and restores a Secret that was lost.
@@ -371,15 +370,14 @@ TEST_F(AuthoritySecret, AVolumeThatHasItStartsWithoutAnswersAndRemembers) {
     const auto client = shared_server().client();
     const Names names{fresh_name(), "default"};
     const auto dir = home / "pki";
-    ASSERT_TRUE(ensure_authority(*client, names, dir));
-    EXPECT_TRUE(ensure_authority(*shared_server().client("unprivileged"), names, dir));
+    ASSERT_TRUE(ensure_ca(*client, names, dir));
+    EXPECT_TRUE(ensure_ca(*shared_server().client("unprivileged"), names, dir));
     const Names lost{fresh_name(), "default"};
-    ASSERT_TRUE(ensure_authority(*client, lost, dir));
+    ASSERT_TRUE(ensure_ca(*client, lost, dir));
     const auto other = home / "other";
-    ASSERT_TRUE(ensure_authority(*client, lost, other));
+    ASSERT_TRUE(ensure_ca(*client, lost, other));
     EXPECT_EQ(*read_file(dir / "ca.crt"), *read_file(other / "ca.crt"));
-    const auto without =
-        ensure_authority(*shared_server().client("unprivileged"), names, home / "new");
+    const auto without = ensure_ca(*shared_server().client("unprivileged"), names, home / "new");
     ASSERT_FALSE(without);
 }
 

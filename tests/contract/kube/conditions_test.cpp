@@ -1,5 +1,5 @@
 // The conditions in the pod of a replica, on a real API server.
-#include "adapters/places/pod/conditions.hpp"
+#include "adapters/kube/conditions.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

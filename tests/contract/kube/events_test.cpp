@@ -1,5 +1,5 @@
 // The events of the agents' steps, on a real API server.
-#include "adapters/places/pod/events.hpp"
+#include "adapters/kube/events.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "adapters/places/pod/pki.hpp"
+#include "adapters/kube/pki.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
 namespace quorate::kube {
@@ -209,9 +209,9 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
     const quorate::test::TempDir home;
     const auto client = shared_server().client();
     const Names names{"one", space};
-    ASSERT_TRUE(ensure_authority(*client, names, home / "pki"));
+    ASSERT_TRUE(ensure_ca(*client, names, home / "pki"));
     const auto authority = [&] {
-        const auto answer = client->get(authority_secret_of(names), Read::quorum, patience);
+        const auto answer = client->get(ca_secret_of(names), Read::quorum, patience);
         return authority_in(answer->body, "the Secret").value();
     };
     const auto old = pki::fingerprints_in(authority().certificates);
@@ -226,8 +226,8 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
     EXPECT_EQ(finished.status, 0) << finished.err;
     EXPECT_EQ(pki::stage_of(authority()), pki::Stage::settled);
     EXPECT_NE(pki::fingerprints_in(authority().certificates), old);
-    ASSERT_TRUE(ensure_authority(*client, names, home / "pki"));
-    EXPECT_EQ(*pki::read_authority(home / "pki").value(), authority());
+    ASSERT_TRUE(ensure_ca(*client, names, home / "pki"));
+    EXPECT_EQ(*pki::read_ca(home / "pki").value(), authority());
 }
 
 TEST_F(KubectlQuorate, ResumeGuessesNoNumber) {

@@ -1,5 +1,5 @@
 api_server = static_library('api_server', 'api_server.cpp', include_directories: root,
-  link_with: [test_etcd, adapters_pod], dependencies: gtest_main)
+  link_with: [test_etcd, adapters_kube], dependencies: gtest_main)
 
 test('kube', executable('kube_test', 'client_test.cpp', 'conditions_test.cpp', 'events_test.cpp', 'store_test.cpp',
   include_directories: root, override_options: together,

@@ -8,8 +8,8 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/places/pod/client_secret.hpp"
-#include "adapters/places/pod/quantity.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/quantity.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/environment.hpp"
 #include "tests/support/text_of.hpp"
@@ -125,14 +125,13 @@ class Release : public testing::Test {
 // --- Client Secrets ------------------------------------------------------------------------------
 
 struct ClientSecret : Release {
-    Result<void> ensure(const pki::Authority& by, Span later = {},
+    Result<void> ensure(const pki::Ca& by, Span later = {},
                         const std::string& user = "admin") const {
         return ensure_client_secret(*shared_server().client(user), {"q", space}, "vcluster", by,
                                     clock::wall() + later, test::patience);
     }
     Json secret() const { return object("secrets", "q-client-vcluster"); }
-    Json data_after(const pki::Authority& by, Span later = {},
-                    const std::string& user = "admin") const {
+    Json data_after(const pki::Ca& by, Span later = {}, const std::string& user = "admin") const {
         const auto done = ensure(by, later, user);
         EXPECT_TRUE(done) << done.error().what;
         return secret()["data"];
@@ -142,7 +141,7 @@ struct ClientSecret : Release {
             std::ofstream(dir / name) << from_base64(text.get<std::string>()).value();
     }
 
-    const pki::Authority authority = pki::make_authority().value();
+    const pki::Ca authority = pki::make_ca().value();
 };
 
 TEST_F(ClientSecret, IsCreatedAndRenewedWithTheChartsRoleWhichOpensNoOtherSecret) {
@@ -181,12 +180,12 @@ TEST_F(ClientSecret, FollowsTheAuthorityAndNeverStepsBack) {
     const Json reissued = data_after(pki::sign_by_next(both).value());
     EXPECT_NE(reissued["tls.crt"], first["tls.crt"]);
     EXPECT_EQ(data_after(both), reissued);
-    EXPECT_NE(data_after(pki::make_authority().value()), reissued) << "a new cluster of this name";
+    EXPECT_NE(data_after(pki::make_ca().value()), reissued) << "a new cluster of this name";
 }
 
 TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
     etcd::test::Cluster store({1, etcd::test::Wire::tls, {}});
-    const auto both = pki::trust_next(*pki::read_authority(store.dir() / "pki").value()).value();
+    const auto both = pki::trust_next(*pki::read_ca(store.dir() / "pki").value()).value();
     mount(data_after(both));
     const ApiServer guest({"--etcd-servers=" + store.at(0).endpoint().client_url,
                            "--etcd-cafile=" + (dir / "ca.crt").string(),
@@ -200,7 +199,7 @@ TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
     const auto next = pki::sign_by_next(both).value();
     mount(data_after(next));
     store.at(0).kill();
-    ASSERT_TRUE(pki::write_authority(store.dir() / "pki", pki::forget_former(next).value()));
+    ASSERT_TRUE(pki::write_ca(store.dir() / "pki", pki::forget_former(next).value()));
     store.start(0);
     EXPECT_TRUE(eventually([&] {
         const auto answer =

@@ -6,8 +6,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/places/pod/pki.hpp"
-#include "adapters/places/pod/store.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/store.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/temp_dir.hpp"
 

@@ -12,13 +12,13 @@
 #include <thread>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/file_lock.hpp"
-#include "adapters/places/machine/layout.hpp"
-#include "adapters/places/machine/lease.hpp"
-#include "adapters/places/machine/record.hpp"
-#include "adapters/places/machine/seal.hpp"
-#include "adapters/places/machine/sockets.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/machine/lease.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/machine/seal.hpp"
+#include "adapters/machine/sockets.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 

@@ -172,7 +172,7 @@ TEST_F(Pki, AKeyThatACrashLeftWithoutItsCertificateIsMadeAnew) {
     ASSERT_TRUE(ensure_certificate(dir, "agent-1", "agent-1.quorate", start)) << "key and all";
 }
 
-TEST_F(Pki, WithoutAnAuthorityNoCertificateIsMade) {
+TEST_F(Pki, WithoutACaNoCertificateIsMade) {
     EXPECT_FALSE(ensure_certificate(dir, "agent-1", "agent-1.quorate", start));
 }
 
@@ -261,18 +261,18 @@ TEST_F(Pki, TheListSaysWhatEachIsForAndWhenItEnds) {
     const auto listed = list(dir);
     ASSERT_TRUE(listed);
     ASSERT_EQ(listed->size(), 3U);
-    const Listed& authority = listed->front();
-    EXPECT_EQ(authority.file, "ca.crt");
-    EXPECT_EQ(authority.signed_by, authority.fingerprint);
+    const Listed& ca = listed->front();
+    EXPECT_EQ(ca.file, "ca.crt");
+    EXPECT_EQ(ca.signed_by, ca.fingerprint);
     const Listed& client = (*listed)[1];
     EXPECT_EQ(client.subject, "quorate client");
-    EXPECT_EQ(client.signed_by, authority.fingerprint);
+    EXPECT_EQ(client.signed_by, ca.fingerprint);
     EXPECT_EQ(client.end, start + days(365));
     EXPECT_LT(client.due, start + days(244));
     EXPECT_FALSE(list(temp / "nowhere"));
 }
 
-TEST_F(Pki, AnExpiredAuthorityIsRefused) {
+TEST_F(Pki, AnExpiredCaIsRefused) {
     ASSERT_TRUE(ensure(start));
     const auto late = ensure(start + days(3653));
     ASSERT_FALSE(late);
@@ -307,7 +307,7 @@ TEST_F(Pki, ADamagedFileIsRefusedByName) {
     }
 }
 
-TEST_F(Pki, FilesOfAnotherAuthorityAreRefused) {
+TEST_F(Pki, FilesOfAnotherCaAreRefused) {
     ASSERT_TRUE(ensure(start));
     const Files first = files();
     const fs::path other = temp / "other";

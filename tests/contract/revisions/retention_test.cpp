@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 TEST(Retention, ReadsEachRule) {
@@ -20,4 +20,4 @@ TEST(Retention, RefusesWhatItDoesNotKnow) {
 }
 
 }  // namespace
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -80,7 +80,7 @@ TEST_P(HungS3Server, CostsTheBackupNoChange) {
                              dir / "follow.log");
     };
     const auto await_read = [&](Revision revision) {
-        const revisions::Spool spool(dir / "spool");
+        const backup::Spool spool(dir / "spool");
         ASSERT_TRUE(test::eventually([&] {
             const auto position = spool.noted();
             return position && position->reached >= revision;
@@ -105,17 +105,17 @@ TEST_P(HungS3Server, CostsTheBackupNoChange) {
 
     auto store = *open_store("s3://backups");
     const auto find = [&](const std::string& key) {
-        return revisions::find_point(*store, *revisions::list_snapshots(*store),
-                                     {.deleted_key = key}, {});
+        return backup::find_point(*store, *backup::list_snapshots(*store), {.deleted_key = key},
+                                  {});
     };
     ASSERT_TRUE(test::eventually([&] { return find("third").has_value(); }))
         << test::text_of(dir / "follow.log");
     for (const auto& [key, revision] :
          std::map<std::string, Revision>{{"first", first}, {"second", second}, {"third", third}})
         EXPECT_EQ(find(key)->revision, revision) << key;
-    EXPECT_EQ(revisions::list_snapshots(*store)->snapshots.size(), 1U);
+    EXPECT_EQ(backup::list_snapshots(*store)->snapshots.size(), 1U);
     const fs::path db = dir / "restored.db";
-    ASSERT_TRUE(revisions::fetch_point(*store, *find("second"), db, {}));
+    ASSERT_TRUE(backup::fetch_point(*store, *find("second"), db, {}));
     EXPECT_EQ(revisions::read_content(db)->keys, 2U);
 }
 

@@ -10,7 +10,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 using Times = std::vector<std::string>;
@@ -112,4 +112,4 @@ TEST(Schedule, SpreadsClustersOverAFewMinutes) {
 }
 
 }  // namespace
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

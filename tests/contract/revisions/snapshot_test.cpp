@@ -9,7 +9,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "tests/support/temp_dir.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 Manifest example(const std::string& name) {
@@ -128,4 +128,4 @@ TEST(OpenStore, RefusesWhatIsNoDirectory) {
 }
 
 }  // namespace
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -23,7 +23,7 @@
 #include "tests/support/etcd.hpp"
 #include "tests/support/text_of.hpp"
 
-namespace quorate::revisions {
+namespace quorate::backup {
 namespace {
 
 using etcd::test::must;
@@ -93,11 +93,11 @@ struct Tail : testing::Test {
         const auto got = fetch_point(*store, *point, db, {});
         ASSERT_TRUE(got) << got.error().what;
         const ContentHash live = must(client().hash(revision, patience));
-        const auto log = read_log_hash(db);
+        const auto log = revisions::read_log_hash(db);
         ASSERT_TRUE(log) << log.error().what;
         EXPECT_EQ(live.hash, log->hash(revision, live.compact_revision))
             << "at revision " << revision.value;
-        EXPECT_EQ(revision, read_content(db)->revision);
+        EXPECT_EQ(revision, revisions::read_content(db)->revision);
     }
 
     etcd::test::Cluster cluster{{}};
@@ -168,12 +168,13 @@ TEST_F(Tail, IsCompactedWithItsSnapshotAsIfTheyWereOneFile) {
         const fs::path fetched = dir / "fetched.db";
         const fs::path db = dir / "compacted.db";
         EXPECT_TRUE(fetch_point(*store, *find({}), fetched, {}, changes));
-        EXPECT_EQ(fs::exists(changes), read_content(fetched)->revision == first.content.revision);
-        Compaction compaction({fetched, Revision{}, 1000, changes});
+        EXPECT_EQ(fs::exists(changes),
+                  revisions::read_content(fetched)->revision == first.content.revision);
+        revisions::Compaction compaction({fetched, Revision{}, 1000, changes});
         EXPECT_TRUE(compaction.write_without_keys(db));
-        EXPECT_EQ(read_content(db)->records, 0);
+        EXPECT_EQ(revisions::read_content(db)->records, 0);
         EXPECT_TRUE(compaction.add_keys(db));
-        const Content content = *read_content(db);
+        const revisions::Content content = *revisions::read_content(db);
         EXPECT_EQ(content.revision.value, find({})->revision.value + 1000);
         EXPECT_GT(content.keys, 0);
         EXPECT_EQ(content.keys, content.records);
@@ -516,7 +517,7 @@ TEST_F(SignedTail, RefusesAPieceThatIsUnsignedOrSignedByAnotherKey) {
     const Point real = *find({});
     etcd::Change evil;
     evil.revision = Revision{real.revision.value + 1};
-    evil.record = new_record("evil", "", evil.revision.value);
+    evil.record = revisions::new_record("evil", "", evil.revision.value);
     for (const Protection& forger : {Protection{}, Protection{{}, *pki::new_signing_key()}}) {
         ASSERT_TRUE(write_piece(*store, real.snapshot, {evil}, {}, now, forger));
         const auto got = fetch_newest();
@@ -658,7 +659,7 @@ TEST(Piece, WithALeaseThatIsLongerThanEtcdGrantsIsDamaged) {
     const std::string seconds("\0\0\0\0\0\0\0\x10", 8);
     ASSERT_TRUE(packer.write("l" + id + seconds + std::string(4, '\0')) && packer.finish() &&
                 store::put(*store, "piece", packed));
-    LeaseTimes leases;
+    revisions::LeaseTimes leases;
     const auto read = read_piece(
         *store, {"piece", {}, {}, {}, false}, {}, [](const etcd::Change&) {}, leases);
     ASSERT_FALSE(read);
@@ -666,4 +667,4 @@ TEST(Piece, WithALeaseThatIsLongerThanEtcdGrantsIsDamaged) {
 }
 
 }  // namespace
-}  // namespace quorate::revisions
+}  // namespace quorate::backup

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
 #include "adapters/places/machine_place.hpp"
 #include "adapters/places/pod_place.hpp"
 #include "core/base/limits.hpp"

@@ -6,10 +6,10 @@
 #include <map>
 #include <memory>
 
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/lease.hpp"
-#include "adapters/places/machine/record.hpp"
-#include "adapters/places/pod/store.hpp"
+#include "adapters/kube/store.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/lease.hpp"
+#include "adapters/machine/record.hpp"
 #include "sim/world/store.hpp"
 #include "tests/contract/kube/api_server.hpp"
 

@@ -6,8 +6,8 @@
 #include <stdexcept>
 
 #include "adapters/etcd/tls.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/peer/client.hpp"
-#include "adapters/places/machine/file_lock.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "core/base/limits.hpp"
 #include "tests/support/environment.hpp"

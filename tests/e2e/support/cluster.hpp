@@ -14,9 +14,9 @@
 
 #include "adapters/disk/volume.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/machine/record.hpp"
 #include "adapters/peer/address.hpp"
-#include "adapters/places/machine/layout.hpp"
-#include "adapters/places/machine/record.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/e2e/support/writer.hpp"
 #include "tests/support/process.hpp"

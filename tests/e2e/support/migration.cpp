@@ -8,8 +8,8 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/migration/source.hpp"
-#include "adapters/places/machine/file_lock.hpp"
 
 namespace quorate::e2e {
 namespace {

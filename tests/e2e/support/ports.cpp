@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 #include "core/base/limits.hpp"
 #include "tests/support/free_port.hpp"
 

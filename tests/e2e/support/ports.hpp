@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 
 namespace quorate::e2e {
 

@@ -7,9 +7,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/store.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/pod/pki.hpp"
-#include "adapters/places/pod/store.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::kube_e2e {
@@ -357,7 +357,7 @@ void Cluster::delete_pod_and_claim(int ordinal) const {
 
 std::unique_ptr<etcd::Client> Cluster::client(int ordinal) const {
     if (!fs::exists(pki_ / "client.crt")) {
-        const Json secret = object(kube::authority_secret_of({release, space_}));
+        const Json secret = object(kube::ca_secret_of({release, space_}));
         for (const char* file : {"ca.crt", "ca.key"}) {
             const std::string text = decoded(secret.at("data").at(file));
             std::ofstream(pki_ / file) << text;

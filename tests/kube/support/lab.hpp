@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/places/pod/client.hpp"
+#include "adapters/kube/client.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"

@@ -1,5 +1,5 @@
 // The generations of a cluster on one machine, and the CA step that keeping one takes.
-#include "tools/quorate/rollout/generations.hpp"
+#include "adapters/places/machine/generations.hpp"
 
 #include <gtest/gtest.h>
 
@@ -15,9 +15,9 @@ namespace {
 struct Generations : testing::Test {
     void SetUp() override {
         ASSERT_TRUE(make_directory(layout.cluster()));
-        cli::Setup setup;
+        machine::Setup setup;
         setup.etcd = "/old/etcd";
-        ASSERT_TRUE(write_setup(layout.setup(), setup));
+        ASSERT_TRUE(machine::write_setup(layout.setup(), setup));
     }
     void record(OperationId rollout, OperationStage stage) const {
         ClusterRecord written;
@@ -26,13 +26,13 @@ struct Generations : testing::Test {
         written.operation = Operation{rollout, Epoch{1}, stage, "a rollout", "", Rollout{}};
         ASSERT_TRUE(replace_file(layout.record(), wire::to_json(written)));
     }
-    void commit_and_keep(OperationId rollout, const SetupChange& change) const {
+    void commit_and_keep(OperationId rollout, const machine::SetupChange& change) const {
         ASSERT_TRUE(write_generation(layout, rollout, change));
         record(rollout, OperationStage::committed);
         const auto kept = keep_generation(layout, rollout);
         ASSERT_TRUE(kept) << kept.error().what;
     }
-    pki::Authority ca() const { return pki::read_authority(layout.pki()).value().value(); }
+    pki::Ca ca() const { return pki::read_ca(layout.pki()).value().value(); }
     // Returns the id of the rollout.
     OperationId begin_ca_rotation() const {
         EXPECT_TRUE(pki::ensure_pki(layout.pki(), {"localhost"}));
@@ -51,9 +51,9 @@ struct Generations : testing::Test {
 
 TEST_F(Generations, KeepingTwiceIsKeepingOnce) {
     commit_and_keep(id, {.values = {{"quota", "4GiB"}}});
-    const cli::Setup once = kept_setup(layout).value();
+    const machine::Setup once = kept_setup(layout).value();
     ASSERT_TRUE(keep_generation(layout, id));
-    EXPECT_EQ(once.assigned, (Assignments{{"quota", "4GiB"}}));
+    EXPECT_EQ(once.assigned, (machine::Assignments{{"quota", "4GiB"}}));
     EXPECT_EQ(kept_setup(layout).value(), once);
 }
 
@@ -113,7 +113,7 @@ TEST_F(Generations, TheNextCaDoesNotSignAfterAnotherRollout) {
 
 TEST_F(Generations, OnlyTheFirstRestartOfARotationAddsACa) {
     const OperationId rollout = begin_ca_rotation();
-    const pki::Authority first = ca();
+    const pki::Ca first = ca();
     restart_for(rollout);
     EXPECT_EQ(ca(), first);
 }

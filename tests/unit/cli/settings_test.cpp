@@ -7,9 +7,9 @@
 #include <fstream>
 
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -171,13 +171,13 @@ TEST_F(Yaml, AFaultIsNamedWithItsLine) {
 }
 
 TEST_F(Yaml, WhatUpSettledIsReadBackByItsAgents) {
-    cli::Setup setup;
+    machine::Setup setup;
     setup.etcd = "/usr/bin/etcd";
     setup.tls = false;
     setup.port_base = 4'000;
     ASSERT_EQ(why(set(setup.choices, "probe_period=321ms")), "");
-    ASSERT_TRUE(cli::write_setup(dir / "setup.json", setup));
-    const auto read = cli::read_setup(dir / "setup.json");
+    ASSERT_TRUE(machine::write_setup(dir / "setup.json", setup));
+    const auto read = machine::read_setup(dir / "setup.json");
     ASSERT_TRUE(read && *read);
     EXPECT_EQ((*read)->choices, setup.choices);
     EXPECT_EQ((*read)->etcd, setup.etcd);
@@ -187,7 +187,7 @@ TEST_F(Yaml, WhatUpSettledIsReadBackByItsAgents) {
 
 TEST_F(Yaml, ADamagedSetupIsRefusedWithTheNextStep) {
     std::ofstream(dir / "setup.json") << "{\"format\": 1";
-    const auto read = cli::read_setup(dir / "setup.json");
+    const auto read = machine::read_setup(dir / "setup.json");
     ASSERT_FALSE(read);
     EXPECT_NE(read.error().what.find("quorate up"), std::string::npos);
 }

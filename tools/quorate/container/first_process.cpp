@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/base/own_program.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/http/client.hpp"
@@ -17,7 +18,6 @@
 #include "adapters/status/pages.hpp"
 #include "core/rules/backoff.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/cli/own_program.hpp"
 
 namespace quorate::cli {
 namespace {

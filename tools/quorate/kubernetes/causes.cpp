@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "adapters/base/json_field.hpp"
-#include "adapters/places/pod/quantity.hpp"
+#include "adapters/kube/quantity.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -2,11 +2,11 @@
 #include <iostream>
 #include <map>
 
-#include "adapters/places/pod/store.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/kube/store.hpp"
 #include "core/model/record.hpp"
 #include "tools/quorate/kubernetes/roster.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {

@@ -3,9 +3,9 @@
 // earlier number of replicas.
 #include <iostream>
 
+#include "adapters/base/json_text.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "adapters/base/json_field.hpp"
-#include "adapters/places/pod/stuck_pods.hpp"
+#include "adapters/kube/stuck_pods.hpp"
 #include "adapters/status/findings.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/json_field.hpp"
-#include "adapters/places/pod/stuck_pods.hpp"
+#include "adapters/kube/stuck_pods.hpp"
 #include "core/base/mix.hpp"
 
 namespace quorate::cli::kubectl {

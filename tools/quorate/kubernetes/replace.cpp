@@ -4,10 +4,10 @@
 #include <thread>
 
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/units.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
-#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

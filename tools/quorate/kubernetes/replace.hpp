@@ -1,6 +1,6 @@
 // Replaces a StatefulSet while its pods keep running, to change a field that the API fixes at
 // creation. Between delete and create there is no StatefulSet; agents ignore that and keep the last
-// number of replicas (adapters/places/pod/watch.cpp). The new object is noted in the cluster first
+// number of replicas (adapters/kube/watch.cpp). The new object is noted in the cluster first
 // (unfinished_change.hpp), so that anyone can continue if this program is interrupted.
 #pragma once
 

@@ -5,14 +5,14 @@
 #include <iostream>
 
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/config/quota.hpp"
-#include "adapters/places/pod/quantity.hpp"
+#include "adapters/kube/quantity.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/kubernetes/replace.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli::kubectl {

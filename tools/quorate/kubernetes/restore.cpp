@@ -5,13 +5,13 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/places/pod/store.hpp"
+#include "adapters/kube/store.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -49,7 +49,7 @@ tl::expected<Prepared, Exit> prepare(const RestoreArguments& arguments, const Cl
     if (auto reached = reach_store(cluster, source.place); !reached)
         return tl::unexpected(print_failure(reached.error(), cluster.spoken()));
     if (member != nullptr) await_deletion_in_backup(source, *member);
-    if (auto found = check_source(source); !found)
+    if (auto found = check_source(source, warn); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
     if (!record) return tl::unexpected(print_failure(record.error(), cluster.spoken()));
     auto preview = preview_restore(source, member, scratch.path());

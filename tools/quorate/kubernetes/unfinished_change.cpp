@@ -4,7 +4,7 @@
 #include <sstream>
 
 #include "adapters/base/json_field.hpp"
-#include "tools/quorate/print/json_text.hpp"
+#include "adapters/base/json_text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -12,13 +12,13 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/migration/etcd_source.hpp"
+#include "adapters/migration/open_source.hpp"
+#include "adapters/migration/run.hpp"
 #include "adapters/migration/survey.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
 #include "core/rules/record_edits.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/migration/run.hpp"
-#include "tools/quorate/migration/source.hpp"
 #include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
@@ -130,9 +130,9 @@ Result<void> must_still_be_closed(const std::optional<DeployedEtcd>& deployed) {
 
 // The snapshot that the cluster is to begin with. A file cannot follow changes, so it is written
 // again if the source has changed by the time it is closed.
-class StagedBeginning final : public MigrationTarget {
+class StagedBeginning final : public migration::MigrationTarget {
   public:
-    StagedBeginning(const agent::Seed& seed, RecordStore& store, MigrationState& state)
+    StagedBeginning(const agent::Seed& seed, RecordStore& store, migration::MigrationState& state)
         : seed_(seed), store_(store), state_(state) {}
 
   private:
@@ -182,7 +182,7 @@ class StagedBeginning final : public MigrationTarget {
         const ClusterRecord record = current_record(store_);
         if (staging_) {
             state_.earlier_operation = record.operation ? record.operation->id : OperationId{};
-            QUORATE_TRY(MigrationFiles(seed_.volume.root).write_state(state_));
+            QUORATE_TRY(migration::MigrationFiles(seed_.volume.root).write_state(state_));
             QUORATE_TRY(staging_->commit(seed_, facts()));
             return Ended{{TaskOutcome::pending}};
         }
@@ -204,7 +204,7 @@ class StagedBeginning final : public MigrationTarget {
 
     const agent::Seed& seed_;
     RecordStore& store_;
-    MigrationState& state_;
+    migration::MigrationState& state_;
     const fs::path folder_ = seed_.volume.root / staged_copy;
     std::optional<agent::Staging> staging_;
 };
@@ -217,7 +217,7 @@ class WithMigrated final : public Conditions {
     void are(std::vector<Condition> now) override {
         // The migration begins after this object is made, and before the agent's first call.
         if (!line_ && may_come_) {
-            may_come_ = present(MigrationFiles(volume_.root).state());
+            may_come_ = present(migration::MigrationFiles(volume_.root).state());
             line_ = read_file(volume_.root / completed_note).value_or(std::nullopt);
         }
         if (line_) now.push_back({"Migrated", Condition::Status::yes, "Complete", *line_});
@@ -244,8 +244,9 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
             return {};
         return must_still_be_closed(deployed_);
     }
-    const MigrationFiles files(seed_.volume.root);
-    MigrationState state = QUORATE_TRY(files.read_state()).value_or(MigrationState{});
+    const migration::MigrationFiles files(seed_.volume.root);
+    migration::MigrationState state =
+        QUORATE_TRY(files.read_state()).value_or(migration::MigrationState{});
     if (state.phase == MigrationPhase::done && !present(seed_.volume.root / completed_note))
         QUORATE_TRY(finish());
     if (!QUORATE_TRY(is_needed(may_be_closed(state)))) return {};
@@ -275,7 +276,7 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
         return refused(
             "was left by an interrupted migration, and the old store is now missing; bring the old "
             "store back, or delete this file to continue without its data",
-            MigrationFiles(seed_.volume.root).state());
+            migration::MigrationFiles(seed_.volume.root).state());
     }
     if (!is_interrupted) {
         const auto report = QUORATE_TRY(disk::examine(seed_.volume));
@@ -304,11 +305,12 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
 }
 
 Result<bool> PodMigration::advance() {
-    const MigrationFiles files(seed_.volume.root);
-    MigrationState state = QUORATE_TRY(files.read_state()).value_or(MigrationState{});
+    const migration::MigrationFiles files(seed_.volume.root);
+    migration::MigrationState state =
+        QUORATE_TRY(files.read_state()).value_or(migration::MigrationState{});
     const Scratch scratch(seed_.volume.root / "migration-scratch");
     std::unique_ptr<migration::Source> source;
-    const OpenSource open = [&]() -> Result<migration::Source*> {
+    const migration::OpenSource open = [&]() -> Result<migration::Source*> {
         if (!source && deployed_) source = QUORATE_TRY(open_deployed(*deployed_, scratch.path()));
         if (!source) source = std::make_unique<KineFile>(state.source.place);
         return source.get();
@@ -322,9 +324,9 @@ Result<bool> PodMigration::advance() {
 }
 
 Result<void> PodMigration::finish() {
-    const auto state = QUORATE_TRY(MigrationFiles(seed_.volume.root).read_state());
+    const auto state = QUORATE_TRY(migration::MigrationFiles(seed_.volume.root).read_state());
     const std::string line =
-        state.value_or(MigrationState{}).result.message +
+        state.value_or(migration::MigrationState{}).result.message +
         (deployed_ ? ", which refuses writes from now on" : ", which is now state.db.migrated");
     for (const char* name : kine_files)
         QUORATE_TRY(rename_kine(seed_.volume.root / name));
@@ -335,7 +337,8 @@ Result<void> PodMigration::finish() {
 }
 
 void PodMigration::await_restore(const std::stop_token& stop) {
-    const auto state = MigrationFiles(seed_.volume.root).read_state().value_or(std::nullopt);
+    const auto state =
+        migration::MigrationFiles(seed_.volume.root).read_state().value_or(std::nullopt);
     const OperationId earlier = state ? state->earlier_operation : OperationId{};
     const bool has_ended = await_record_that(*store_, stop, [&](const auto& record) {
         restore_has_failed_ = record && has_failed_since(*record, earlier);

@@ -8,18 +8,20 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/migration/open_source.hpp"
 #include "adapters/migration/repeater.hpp"
+#include "adapters/migration/run.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/run.hpp"
-#include "tools/quorate/migration/source.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -27,10 +29,10 @@ namespace {
 volatile std::sig_atomic_t migration_is_interrupted = 0;
 
 // The cluster serves while it is filled, so the changes of the source are repeated in it.
-class RunningCluster final : public MigrationTarget {
+class RunningCluster final : public migration::MigrationTarget {
   public:
-    RunningCluster(const machine::Layout& layout, const MigrationRequest& request,
-                   MigrationState& state)
+    RunningCluster(const machine::Layout& layout, const migration::MigrationRequest& request,
+                   migration::MigrationState& state)
         : layout_(layout), request_(request), state_(state) {}
 
     // From now on a run only takes the steps that leave clients with a store.
@@ -236,9 +238,9 @@ class RunningCluster final : public MigrationTarget {
     }
 
     const machine::Layout& layout_;
-    const MigrationRequest& request_;
-    MigrationState& state_;
-    const MigrationFiles files_{layout_};
+    const migration::MigrationRequest& request_;
+    migration::MigrationState& state_;
+    const migration::MigrationFiles files_{layout_};
     const ClientSwitch switch_{files_.folder()};
     LocalRemote cluster_{layout_};
     std::optional<migration::Repeater> repeater_;
@@ -251,8 +253,8 @@ class RunningCluster final : public MigrationTarget {
 
 class RequestedMigration {
   public:
-    RequestedMigration(const machine::Layout& layout, const MigrationRequest& request,
-                       MigrationState& state)
+    RequestedMigration(const machine::Layout& layout, const migration::MigrationRequest& request,
+                       migration::MigrationState& state)
         : layout_(layout), request_(request), state_(state) {}
 
     // Saves the result before its memory is freed, which would lengthen the stop of writes.
@@ -268,17 +270,17 @@ class RequestedMigration {
     // ever.
     static constexpr std::ptrdiff_t starts_max = 10;
 
-    MigrationResult result(Exit exit, std::string message) const {
+    migration::MigrationResult result(Exit exit, std::string message) const {
         return {request_.id, static_cast<int>(exit), std::move(message)};
     }
-    MigrationResult result(Exit exit, const Failure& failure) const {
+    migration::MigrationResult result(Exit exit, const Failure& failure) const {
         return result(cluster_.was_refused() ? Exit::refused : exit_of(failure, exit),
                       text_of(failure));
     }
 
     Result<migration::Source*> source() {
         if (!source_)
-            source_ = QUORATE_TRY(open_source(state_.source, scratch_.path(), layout_.setup()));
+            source_ = QUORATE_TRY(open_source(state_.source, scratch_.path(), kept_etcd(layout_)));
         return source_.get();
     }
 
@@ -288,7 +290,7 @@ class RequestedMigration {
             cluster_);
     }
 
-    MigrationResult carry_out() {
+    migration::MigrationResult carry_out() {
         if (!request_.aborts && request_.token != state_.token)
             return result(Exit::refused, "a newer plan has been made; run quorate migrate plan");
         if (request_.aborts) return abort();
@@ -299,7 +301,8 @@ class RequestedMigration {
         if (auto possible = check_apply(); !possible)
             return result(Exit::refused, possible.error());
         const bool is_hopeless =
-            std::ranges::count(state_.runs, request_.id, &MigrationRun::request) >= starts_max;
+            std::ranges::count(state_.runs, request_.id, &migration::MigrationRun::request) >=
+            starts_max;
         if (is_hopeless) cluster_.stop();
         const auto ended = run(false);
         if (ended) return completed();
@@ -323,7 +326,7 @@ class RequestedMigration {
         return {};
     }
 
-    MigrationResult completed() const {
+    migration::MigrationResult completed() const {
         if (!source_ || cluster_.writes_blocked_for() <= Span{})
             return result(Exit::ok, "the migration is complete");
         return result(Exit::ok,
@@ -335,7 +338,7 @@ class RequestedMigration {
                           " ms after writes were blocked");
     }
 
-    MigrationResult abort() {
+    migration::MigrationResult abort() {
         // The first run may find that the clients have switched, and then it ends.
         if (state_.phase == MigrationPhase::switching)
             if (auto ended = run(true); !ended) return result(Exit::failed, ended.error());
@@ -350,9 +353,9 @@ class RequestedMigration {
     }
 
     const machine::Layout& layout_;
-    const MigrationRequest& request_;
-    MigrationState& state_;
-    const MigrationFiles files_{layout_};
+    const migration::MigrationRequest& request_;
+    migration::MigrationState& state_;
+    const migration::MigrationFiles files_{layout_};
     const Scratch scratch_{scratch_path(layout_.root(), "migration")};
     std::unique_ptr<migration::Source> source_;
     RunningCluster cluster_{layout_, request_, state_};
@@ -361,7 +364,7 @@ class RequestedMigration {
 }  // namespace
 
 Result<void> serve_migration_request(const machine::Layout& layout) {
-    const MigrationFiles files(layout);
+    const migration::MigrationFiles files = migration_files(layout);
     const auto alone = QUORATE_TRY(machine::FileLock::wait(files.lock()));
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, [](int) { migration_is_interrupted = 1; });
@@ -377,7 +380,7 @@ Result<void> serve_migration_request(const machine::Layout& layout) {
 }
 
 Result<agent::Seed> migration_seed(const machine::Layout& layout) {
-    const auto setup = QUORATE_TRY(read_setup(layout.setup()));
+    const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
     if (!setup) return refused("is not set up; run quorate up", layout.root());
     return agent::Seed{{layout.replica(Ordinal{0})},
                        agent::quota_in_force(agent::extra_arguments_of(setup->choices)),

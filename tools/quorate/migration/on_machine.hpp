@@ -2,7 +2,7 @@
 // `quorate up` starts it as `quorate migrate run` while there is a request, also after a kill.
 #pragma once
 
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 #include "adapters/seed/staged_source.hpp"
 #include "tools/quorate/remote/member.hpp"
 

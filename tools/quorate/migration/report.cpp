@@ -29,17 +29,17 @@ struct JsonFields<cli::MigrationReport> {
 namespace quorate::cli {
 namespace {
 
-std::string last_migration_step(const MigrationState& state, OperationId request) {
+std::string last_migration_step(const migration::MigrationState& state, OperationId request) {
     std::string step = "begins";
-    for (const MigrationRun& run : state.runs)
-        for (const MigrationEntry& entry : run.entries)
+    for (const migration::MigrationRun& run : state.runs)
+        for (const migration::MigrationEntry& entry : run.entries)
             if (run.request == request && !entry.record.rules.empty())
                 step = because_of(entry.record.rules.back());
     return step;
 }
 
 // What a migration's rules were told; empty: nothing but that the last task is done.
-std::string seen_by_migration(const MigrationEntry& entry) {
+std::string seen_by_migration(const migration::MigrationEntry& entry) {
     const TaskEnded& ended = entry.record.ended;
     std::string text = ended.outcome == TaskOutcome::failed ? "this step failed: " : "";
     text += entry.detail;
@@ -49,8 +49,13 @@ std::string seen_by_migration(const MigrationEntry& entry) {
 
 }  // namespace
 
+migration::MigrationFiles migration_files(const machine::Layout& layout) {
+    return migration::MigrationFiles(is_pod(layout) ? std::filesystem::path(kube::pod_data_dir)
+                                                    : layout.cluster());
+}
+
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
-    const MigrationFiles files(layout);
+    const migration::MigrationFiles files = migration_files(layout);
     const auto request = files.read_request().value_or(std::nullopt);
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state || is_pod(layout)) return std::nullopt;
@@ -114,12 +119,12 @@ nlohmann::json json_of(const std::optional<MigrationReport>& report) {
     return agent::encoded(report);
 }
 
-std::vector<api::Explained> migration_decisions(const MigrationFiles& files) {
+std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files) {
     std::vector<api::Explained> decisions;
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state) return decisions;
-    for (const MigrationRun& run : state->runs)
-        for (const MigrationEntry& entry : run.entries) {
+    for (const migration::MigrationRun& run : state->runs)
+        for (const migration::MigrationEntry& entry : run.entries) {
             api::Explained one;
             one.at = entry.at;
             one.is_main = true;
@@ -139,17 +144,17 @@ std::vector<api::Explained> migration_decisions(const MigrationFiles& files) {
     return decisions;
 }
 
-Exit replay_migration(const MigrationFiles& files, bool quiet) {
+Exit replay_migration(const migration::MigrationFiles& files, bool quiet) {
     const auto state = files.read_state();
     if (!state) return fail(Exit::journal, state.error());
     if (!*state) return fail(Exit::usage, files.folder().string() + ": no migration found");
     std::string text;
     bool replays = true;
-    for (const MigrationRun& run : (*state)->runs) {
+    for (const migration::MigrationRun& run : (*state)->runs) {
         text += (run.aborts ? "abort, from phase " : "apply, from phase ") +
                 agent::word_for(run.began_in) + ":\n";
         std::vector<MigrationRecord> records;
-        for (const MigrationEntry& entry : run.entries) {
+        for (const migration::MigrationEntry& entry : run.entries) {
             const std::string at = "  " + utc_stamp_ms(entry.at) + "  ";
             if (const std::string seen = seen_by_migration(entry); !seen.empty())
                 text += at + seen + "\n";

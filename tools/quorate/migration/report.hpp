@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "adapters/api/explained.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/migration/state.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/migration/state.hpp"
 
 namespace quorate::cli {
 
@@ -22,6 +23,9 @@ struct MigrationReport {
     std::string go_back;  // cancels it
 };
 
+// Those of the cluster in this directory, or of this pod.
+migration::MigrationFiles migration_files(const machine::Layout& layout);
+
 // Of the migration into this directory. nullopt: none runs or waits for a person.
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout);
 std::string next_steps(const MigrationReport& report);  // a line for each of its commands
@@ -29,9 +33,9 @@ std::string render(const std::optional<MigrationReport>& report);
 nlohmann::json json_of(const std::optional<MigrationReport>& report);
 
 // Its journal, in the form of an agent's. The events have no numbers.
-std::vector<api::Explained> migration_decisions(const MigrationFiles& files);
+std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files);
 
 // Prints its journal unless `quiet`. Exit::journal: the rules now decide otherwise.
-Exit replay_migration(const MigrationFiles& files, bool quiet);
+Exit replay_migration(const migration::MigrationFiles& files, bool quiet);
 
 }  // namespace quorate::cli

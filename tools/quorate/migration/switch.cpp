@@ -13,8 +13,8 @@
 
 #include "adapters/base/spawn.hpp"
 #include "adapters/clock/clock.hpp"
+#include "tools/cli/umask.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/umask.hpp"
 
 namespace quorate::cli {
 

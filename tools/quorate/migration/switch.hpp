@@ -13,7 +13,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/result.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "core/base/instant.hpp"
 
 namespace quorate::cli {

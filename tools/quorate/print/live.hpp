@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "adapters/api/client.hpp"
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 
 namespace quorate::cli {
 

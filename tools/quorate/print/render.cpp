@@ -1,13 +1,12 @@
 #include "tools/quorate/print/render.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <ctime>
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "tools/quorate/print/json_text.hpp"
+#include "adapters/base/json_text.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -16,23 +15,6 @@ using Json = nlohmann::json;
 using Row = std::vector<std::string>;
 
 }  // namespace
-
-std::string render_size(std::uint64_t bytes) {
-    constexpr std::array units = {"B", "KiB", "MiB", "GiB", "TiB"};
-    std::size_t unit = 0;
-    std::uint64_t tenths = bytes * 10;
-    while (tenths >= 10 * 1024 && unit + 1 < units.size()) {
-        tenths /= 1024;
-        ++unit;
-    }
-    std::string text = std::to_string(tenths / 10);
-    if (unit > 0) text += "." + std::to_string(tenths % 10);
-    return text + " " + units[unit];
-}
-
-std::string render_keys(std::uint64_t keys) {
-    return std::to_string(keys) + (keys == 1 ? " key" : " keys");
-}
 
 std::string text_in(const Json& object, const char* key) {
     if (!object.is_object() || !object.contains(key) || object[key].is_null()) return "-";

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/api/explained.hpp"
+#include "adapters/base/wording.hpp"
 
 namespace quorate::cli {
 
@@ -22,9 +23,6 @@ std::string text_in(const nlohmann::json& object, const char* key);
 
 // Columns with two spaces between them.
 std::string render_table(const std::vector<std::vector<std::string>>& rows);
-
-std::string render_size(std::uint64_t bytes);  // "20.0 KiB"
-std::string render_keys(std::uint64_t keys);   // "1 key"
 
 std::string render_time(Instant at);  // local time of day
 

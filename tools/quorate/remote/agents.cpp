@@ -10,43 +10,21 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/http/client.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/lease.hpp"
-#include "adapters/places/machine/record.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/lease.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/beginning.hpp"
 #include "adapters/status/status_json.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/restore/beginning.hpp"
 
 namespace quorate::cli {
-
-std::vector<Ordinal> reachable(const machine::Layout& layout) {
-    std::vector<Ordinal> ordinals;
-    std::error_code error;
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
-        if (std::filesystem::exists(layout.socket(Ordinal{i}), error)) ordinals.push_back({i});
-    return ordinals;
-}
-
-std::vector<AgentStatus> ask_status(const machine::Layout& layout, Span deadline) {
-    // In parallel: agents that hang delay this by one deadline, not by one each.
-    std::vector<std::future<Result<std::string>>> asked;
-    for (const Ordinal ordinal : reachable(layout))
-        asked.push_back(std::async(std::launch::async, [socket = layout.socket(ordinal), deadline] {
-            return api::Client(socket).status(deadline);
-        }));
-    std::vector<AgentStatus> answers;
-    for (auto& one : asked)
-        if (auto status = agent::status_in(one.get().value_or("")))
-            answers.push_back(std::move(*status));
-    return answers;
-}
 
 namespace {
 
 std::optional<AgentStatus> status_page(const std::string& host) {
     return agent::status_in(
-        http::get({host, pod_pages_port, "/status"}, ask_deadline).value_or(""));
+        http::get({host, kube::pod_pages_port, "/status"}, ask_deadline).value_or(""));
 }
 
 // https://HOST:PORT
@@ -156,11 +134,6 @@ ClusterStatus cluster_status(const machine::Layout& layout) {
 bool trusts_others(const MemberReport& self, const std::vector<std::string>& trusted) {
     return self.agent && !self.agent->etcd_trusts.empty() &&
            !std::ranges::is_permutation(self.agent->etcd_trusts, trusted);
-}
-
-bool next_may_start(const std::string& status) {
-    const auto answer = agent::status_in(status);
-    return answer && (answer->self.ready || answer->self.agent->awaits_peers);
 }
 
 }  // namespace quorate::cli

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 #include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"

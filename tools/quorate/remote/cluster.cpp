@@ -13,12 +13,12 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
-#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -6,10 +6,10 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/store.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/pod/pki.hpp"
-#include "adapters/places/pod/store.hpp"
-#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -25,11 +25,11 @@ bool is_ready(const Pod& pod) {
     });
 }
 
-Result<void> write_authority(const Cluster& cluster, const std::filesystem::path& to) {
+Result<void> write_ca(const Cluster& cluster, const std::filesystem::path& to) {
     const std::string name = cluster.name() + "-etcd-certs";
     const auto secret = cluster.get({"secret", name});
     if (!secret) return tl::unexpected(secret.error());
-    const auto authority = kube::authority_in(*secret, "secret " + name);
+    const auto authority = kube::ca_in(*secret, "secret " + name);
     if (!authority) return tl::unexpected(authority.error());
     if (auto made = make_directory(to); !made) return made;
     if (auto written = replace_file(to / "ca.crt", authority->certificates); !written)
@@ -47,7 +47,7 @@ Result<void> write_signing_key(const Cluster& cluster, const std::filesystem::pa
 }
 
 // etcd itself knows neither the lineage nor the name of its cluster.
-Result<void> name_origin(const Cluster& cluster, revisions::Origin& origin) {
+Result<void> name_origin(const Cluster& cluster, backup::Origin& origin) {
     const kube::Names names{cluster.name(), cluster.space()};
     const auto object = cluster.get({"configmap", kube::record_of(names).name});
     if (!object) return tl::unexpected(object.error());
@@ -73,14 +73,14 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     const auto& pods = cluster.pods();
     const auto pod = std::find_if(pods.rbegin(), pods.rend(), is_ready);
     if (pod == pods.rend()) return refused("no pod is ready; see quorate status", cluster.name());
-    if (auto written = write_authority(cluster, scratch / "authority"); !written)
+    if (auto written = write_ca(cluster, scratch / "authority"); !written)
         return tl::unexpected(written.error());
     if (auto written = write_signing_key(cluster, scratch / "authority"); !written)
         return tl::unexpected(written.error());
     auto way = cluster.forward(*pod, client_port);
     if (!way) return tl::unexpected(way.error());
-    auto member = member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
-                            scratch / "authority", scratch / "client");
+    auto member = backup::member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
+                                    scratch / "authority", scratch / "client");
     if (!member) return member;
     if (auto named = name_origin(cluster, member->origin); !named)
         return tl::unexpected(named.error());

@@ -4,11 +4,11 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/status_text.hpp"
 
 namespace quorate::cli {

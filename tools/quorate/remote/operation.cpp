@@ -112,8 +112,6 @@ bool has_settled(const Operation& done, const ClusterStatus& status) {
 
 }  // namespace
 
-OperationId new_operation_id() { return {random_number() | 1}; }
-
 Exit run_operation(Remote& target, const Operation& request, Span timeout) {
     {
         const LastWords words("interrupted; the operation may have begun: see " +

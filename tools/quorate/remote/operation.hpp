@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "adapters/base/random.hpp"
 #include "adapters/base/result.hpp"
 #include "core/base/instant.hpp"
 #include "core/model/operation.hpp"
@@ -15,8 +16,6 @@
 namespace quorate::cli {
 
 class Remote;
-
-OperationId new_operation_id();  // random, never 0
 
 // request_operation, then watch_operation. Prints every failure.
 Exit run_operation(Remote& target, const Operation& request, Span timeout);

@@ -23,7 +23,7 @@ Result<void> write_to_volume(const machine::Layout& layout, const UploadPlace& p
     source.quota = place.quota;
     const disk::Volume volume{layout.replica(place.seed)};
     const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_upload(volume, id));
-    QUORATE_TRY(stage(staging, volume, source, plan.served));
+    QUORATE_TRY(stage_source(staging, volume, source, plan.served, warn));
     return {};
 }
 
@@ -54,7 +54,7 @@ Result<void> send_to_pod(const kubectl::Cluster& cluster, const UploadPlace& pla
                          "--quota=" + std::to_string(place.quota.value),
                          "--served=" + std::to_string(plan.served.value),
                          "--parents",
-                         revisions::to_json(plan.source.ancestry)};
+                         backup::to_json(plan.source.ancestry)};
     if (const Consent& consent = plan.source.give_up; !consent.empty())
         words.insert(words.end(), {"--give-up", words_of(consent)});
     const auto sent = cluster.send(*pod, words, packed.path(), upload_deadline);
@@ -75,7 +75,7 @@ struct ReceiveArguments {
 };
 
 Result<void> receive_from_input(const ReceiveArguments& arguments) {
-    const agent::Seed seed{{pod_data_dir}, Bytes{arguments.quota}};
+    const agent::Seed seed{{kube::pod_data_dir}, Bytes{arguments.quota}};
     const agent::Staging staging =
         QUORATE_TRY(agent::Staging::begin_upload(seed.volume, OperationId{arguments.operation}));
     const Scratch unpacked(staging.snapshot().string() + ".unpacked");
@@ -85,7 +85,7 @@ Result<void> receive_from_input(const ReceiveArguments& arguments) {
     QUORATE_TRY(revisions::read_content(staging.snapshot()));
     QUORATE_TRY(staging.commit(seed, {.title = "the snapshot",
                                       .served = Revision{arguments.served},
-                                      .ancestry = revisions::parse_ancestry(arguments.parents),
+                                      .ancestry = backup::parse_ancestry(arguments.parents),
                                       .give_up = arguments.give_up}));
     return {};
 }

@@ -14,8 +14,8 @@ struct UploadPlace {
     Bytes quota;  // of its etcd, as its agent reports it
 };
 
-// Through kubectl, the plan's source must be a plain snapshot in a file. Fails as fetch() and
-// agent::check_source() do.
+// Through kubectl, the plan's source must be a plain snapshot in a file. Fails as fetch_source()
+// and agent::check_source() do.
 Result<void> upload_source(const Remote& target, const UploadPlace& place, OperationId id,
                            const RestorePlan& plan);
 

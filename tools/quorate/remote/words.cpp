@@ -1,5 +1,5 @@
 #include "tools/quorate/remote/words.hpp"
-#include "tools/quorate/print/json_text.hpp"
+#include "adapters/base/json_text.hpp"
 
 #include <yaml-cpp/emitter.h>
 

@@ -17,15 +17,14 @@ constexpr Span history_read_time = seconds(2);
 
 // The newest revision of the member's cluster and epoch in the store. nullopt: it has none, or
 // cannot be read, which the restore itself will report.
-std::optional<Revision> stored_revision(store::ObjectStore& store,
-                                        const revisions::Origin& origin) {
-    const auto listed = revisions::list_snapshots(store);
+std::optional<Revision> stored_revision(store::ObjectStore& store, const backup::Origin& origin) {
+    const auto listed = backup::list_snapshots(store);
     if (!listed) return std::nullopt;
     std::optional<Revision> newest;
-    for (const revisions::Manifest& snapshot : listed->snapshots) {
+    for (const backup::Manifest& snapshot : listed->snapshots) {
         if (snapshot.origin.lineage != origin.lineage || snapshot.origin.epoch != origin.epoch)
             continue;
-        const auto pieces = revisions::pieces_of(listed->objects, snapshot);
+        const auto pieces = backup::pieces_of(listed->objects, snapshot);
         newest = std::max(newest.value_or(Revision{}),
                           pieces.empty() ? snapshot.content.revision : pieces.back().last);
     }
@@ -63,7 +62,7 @@ void await_deletion_in_backup(Source& source, const ServingMember& member) {
     const std::string behind = source.place + ": ends at revision " +
                                std::to_string(stored->value) + ", and the cluster is at " +
                                std::to_string(served.value);
-    const KeySelection keys = revisions::deleted_keys(source.moment).front();
+    const KeySelection keys = backup::deleted_keys(source.moment).front();
     if (!is_deleted_after(*member.client, *stored, keys))
         return warn(behind + "; deletions in between are not considered");
     warn(behind + "; " + keys.name + " was deleted in between, so this is the newest saved state");

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/own_program.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/cli/own_program.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/restore/source.hpp"
@@ -77,9 +77,9 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
     if (!report || report->shape != DiskShape::empty) return {};
     if (const auto record = await_record(store); record && is_founded(*record)) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
-    return check_new_cluster_beside(backups, "to restore it, run " + upgrade + "store=" + backups +
-                                                 "; to begin empty beside it, " + upgrade +
-                                                 "empty=true");
+    return agent::check_new_cluster_beside(
+        backups, "to restore it, run " + upgrade + "store=" + backups +
+                     "; to begin empty beside it, " + upgrade + "empty=true");
 }
 
 }  // namespace
@@ -106,7 +106,7 @@ Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
         source.asker = job.former;
         source.etcd = job.etcd;
         source.quota = job.seed.quota;
-        const auto title = stage(staging, job.seed.volume, source, Revision{});
+        const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
         if (!title)
             return tl::unexpected(with_chart_value(title.error(), "quorate.beginFrom.giveUp"));
         warn("no volume has data; starting from snapshot " + *title);

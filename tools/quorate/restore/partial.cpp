@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
@@ -14,7 +15,6 @@
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -104,7 +104,7 @@ std::string render_key_steps(const PartialRestorePlan& keys) {
 
 // HASH-REVISION. It carries the revision of the plan because `kubectl quorate` keeps no plan.
 std::string partial_token(const PartialRestoreArguments& arguments, const SavedKeys& saved,
-                          const revisions::Origin& cluster, Revision planned_at) {
+                          const backup::Origin& cluster, Revision planned_at) {
     const std::string revision = std::to_string(planned_at.value);
     Sha256 hash;
     const auto add = [&](std::string_view part) {
@@ -139,7 +139,7 @@ bool has_history(const Source& source) {
         return false;
     const auto store = store::open_store(source.place);
     if (!store) return true;
-    const auto listed = revisions::list_snapshots(**store);
+    const auto listed = backup::list_snapshots(**store);
     return !listed || !listed->snapshots.empty();
 }
 
@@ -236,10 +236,10 @@ tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
     const KeySelection& selection = *arguments.selection;
     source.asker = backup_owner(member);
     source.workplace = folder;
-    if (source.moment == revisions::Moment{} && source.name.empty() && has_history(source))
+    if (source.moment == backup::Moment{} && source.name.empty() && has_history(source))
         source.moment = {.deleted_key = selection.name, .deleted_kind = selection.kind};
     await_deletion_in_backup(source, member);
-    if (auto found = check_source(source); !found)
+    if (auto found = check_source(source, warn); !found)
         return tl::unexpected(fail(Exit::usage, found.error()));
     const auto fetched = fetch_keys(selection, source, folder);
     if (!fetched) return tl::unexpected(fetched.error());

@@ -4,8 +4,8 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
-#include "tools/quorate/print/json_text.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -51,7 +51,7 @@ Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
                          Epoch{json.value("epoch", std::uint64_t{0})},
                          json.value("without_quorum", false)};
         plan.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
-        plan.source.ancestry = revisions::parse_ancestry(json.value("ancestry", ""));
+        plan.source.ancestry = backup::parse_ancestry(json.value("ancestry", ""));
         return plan;
     } catch (const nlohmann::json::exception& error) {
         return refused(std::string("is damaged: ") + error.what() + "; run quorate restore plan",
@@ -66,7 +66,7 @@ Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan
                                  {"sha256", plan.source.sha256},
                                  {"revision", plan.source.moment.revision.value},
                                  {"give_up", words_of(plan.source.give_up)},
-                                 {"ancestry", revisions::to_json(plan.source.ancestry)},
+                                 {"ancestry", backup::to_json(plan.source.ancestry)},
                                  {"name", plan.name},
                                  {"served", plan.served.value},
                                  {"token", plan.token},

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "adapters/base/result.hpp"
-#include "adapters/places/machine/layout.hpp"
+#include "adapters/machine/layout.hpp"
 #include "core/base/ids.hpp"
 #include "core/model/record.hpp"
 #include "tools/quorate/restore/source.hpp"

@@ -57,7 +57,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     Source wanted = source;
     if (member != nullptr) wanted.asker = backup_owner(*member);
     const Instant began = clock::since_boot();
-    const auto fetched = fetch(wanted, folder / "snapshot.db");
+    const auto fetched = fetch_source(wanted, folder / "snapshot.db", warn);
     if (!fetched) return tl::unexpected(unusable(fetched.error()));
     const auto content = revisions::read_content(folder / "snapshot.db");
     if (!content) return tl::unexpected(fail(Exit::snapshot, content.error()));

@@ -1,66 +1,22 @@
-// The source of a restore: a store with backups, or a file. How a person names it, and how it is
-// read into a plain snapshot.
+// The options by which a person names the source of a restore.
 #pragma once
 
-#include <filesystem>
-#include <optional>
 #include <string>
 #include <vector>
-
-#include "adapters/backup/tail.hpp"
-#include "adapters/base/result.hpp"
-#include "adapters/places/machine/layout.hpp"
-#include "adapters/seed/staged_source.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/seed/restore_source.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
 
-struct Source {
-    std::string place;                 // a store, or the file of a plain snapshot of etcd
-    std::string name;                  // of a snapshot in the store; empty: the newest
-    std::string private_key = {};      // file, for one that is encrypted
-    revisions::Moment moment = {};     // of a continuous backup; none and no name: the newest
-    std::string sha256 = {};           // Fetched::sha256 of the plan; empty: any
-    BackupOwner asker = {};            // the cluster that is restored, if it still knows itself
-    std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
-    Consent give_up = {};              // the losses that a person has agreed to
-    std::string cluster = {};          // these two as in BackupRequest
-    std::string timeline = {};
-    std::vector<std::string> signers = {};  // public keys, or files that hold some
-    std::vector<Fork> ancestry = {};        // for a file that was fetched from a store
-    std::filesystem::path workplace = {};   // has room for the database; empty: $TMPDIR
-    // Of the cluster that gets the data; see source_for().
-    std::string etcd = {};  // the program that replays the log of a database; empty: from PATH
-    Bytes quota = {};
-    bool tls = true;
-};
+using Source = agent::RestoreSource;
+using agent::Fetched;
+using agent::MomentArguments;
 
 inline constexpr const char* identity_help =
     "private key file (age or SSH), for an encrypted snapshot";
 
-struct Fetched {
-    std::string title;                // for people
-    std::string snapshot;             // its name in the store; empty: the source is a file
-    Revision revision;                // that was fetched, by the changes after the snapshot
-    std::string sha256 = {};          // of the content, in hex
-    Lineage cluster = {};             // that a snapshot in a store was taken from
-    Instant at = {};                  // when it was taken, or the last change written; 0: not known
-    std::vector<Loss> losses = {};    // what the source has, or had, and the fetched file lacks
-    std::vector<Fork> ancestry = {};  // of the timeline that begins with it
-};
-
-// Writes the plain snapshot of etcd to a file. `changes`: as in revisions::fetch_point.
-Result<Fetched> fetch(const Source& source, const std::filesystem::path& to,
-                      const std::filesystem::path& changes = {});
-
-// Options for a moment of a continuous backup.
-struct MomentArguments {
-    std::optional<std::string> time;
-    std::optional<std::int64_t> revision;
-    std::optional<std::string> deleted_key;
-};
 // The options that say whose backup is meant and which key it needs: --cluster, --timeline,
 // --signed-by and --identity. `needs`: an option without which they mean nothing; empty: none.
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs = {});
@@ -69,31 +25,9 @@ void add_source_options(const Verb& verb, Source& source, MomentArguments& momen
                         const std::string& time_option, const std::string& needs = {});
 // The same as words, for a command that is printed or run elsewhere.
 std::vector<std::string> choice_words(const Source& source);
-// Refused: a value is empty or not possible, such as a time in the future.
-Result<revisions::Moment> moment_of(const MomentArguments& arguments);
 
 // Prints why a snapshot was not used. Damage has a code of its own, so that a script can go on with
 // an older one.
 Exit unusable(const Failure& failure);
-
-// The state in a store that `source` means. Refused: there is none, or a person must choose.
-Result<revisions::Point> find_in_store(store::ObjectStore& store, const revisions::Listed& listed,
-                                       const Source& source);
-
-// A new, empty cluster is about to use this store for its backups. Refused: the store holds the
-// data of another cluster, which this one may be meant to get, or it cannot be listed; the message
-// lists the candidates and ends with `next_step`.
-Result<void> check_new_cluster_beside(const std::string& store, const std::string& next_step);
-
-// The size of its database. Refused: there is no such snapshot, or a person must choose.
-Result<Bytes> check_source(const Source& source);
-
-// With what a fetch must know of the cluster in this directory.
-Result<Source> source_for(const machine::Layout& layout, Source source);
-
-// Fetches the source and commits it for the replica with this volume. `served`: the newest revision
-// that clients may have seen. Returns its title.
-Result<std::string> stage(const agent::Staging& staging, const disk::Volume& volume,
-                          const Source& source, Revision served);
 
 }  // namespace quorate::cli

@@ -3,10 +3,10 @@
 #include <iostream>
 #include <memory>
 
+#include "adapters/base/json_text.hpp"
+#include "adapters/kube/pki.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/pod/pki.hpp"
 #include "adapters/status/status_json.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
@@ -22,7 +22,7 @@ class CaStore {
   public:
     virtual ~CaStore() = default;
 
-    virtual Result<pki::Authority> read() = 0;
+    virtual Result<pki::Ca> read() = 0;
     // As pki::advance_ca().
     virtual Result<void> advance(RolloutPoint point, OperationId rollout) = 0;
     virtual Result<void> renew_all() = 0;
@@ -38,8 +38,8 @@ class CaDirectory final : public CaStore {
   public:
     explicit CaDirectory(machine::Layout layout) : layout_(std::move(layout)) {}
 
-    Result<pki::Authority> read() override {
-        const auto found = QUORATE_TRY(pki::read_authority(layout_.pki()));
+    Result<pki::Ca> read() override {
+        const auto found = QUORATE_TRY(pki::read_ca(layout_.pki()));
         if (!found)
             return refused("has no ca.crt and ca.key; quorate up creates them", layout_.pki());
         return *found;
@@ -52,7 +52,7 @@ class CaDirectory final : public CaStore {
         return {};
     }
     bool needs_restarts() const override {
-        return !runs_no_replica(layout_) && kept_setup(layout_).value_or(Setup()).tls;
+        return !runs_no_replica(layout_) && kept_setup(layout_).value_or(machine::Setup()).tls;
     }
     Result<agent::MemberReports> ask_agents() const override {
         agent::MemberReports agents;
@@ -72,13 +72,13 @@ class CaSecret final : public CaStore {
     explicit CaSecret(const kubectl::Cluster& cluster)
         : cluster_(cluster), name_(cluster.name() + "-etcd-certs") {}
 
-    Result<pki::Authority> read() override {
+    Result<pki::Ca> read() override {
         secret_ = QUORATE_TRY(cluster_.get({"secret", name_}));
-        return kube::authority_in(secret_, "secret " + name_);
+        return kube::ca_in(secret_, "secret " + name_);
     }
     Result<void> advance(RolloutPoint point, OperationId rollout) override {
-        const pki::Authority ca = QUORATE_TRY(read());
-        const pki::Authority next = QUORATE_TRY(pki::ca_at(point, rollout, ca));
+        const pki::Ca ca = QUORATE_TRY(read());
+        const pki::Ca next = QUORATE_TRY(pki::ca_at(point, rollout, ca));
         if (next == ca) return {};
         secret_["data"] = kube::data_of(next);
         QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret_)));
@@ -126,7 +126,7 @@ std::string command_for(const Remote& target, CaRollout step) {
                           step == CaRollout::begin ? " --authority" : " --authority --finish");
 }
 
-OperationId new_rollout_id(CaRollout step, const pki::Authority& ca) {
+OperationId new_rollout_id(CaRollout step, const pki::Ca& ca) {
     return pki::id_for(step, ca, new_operation_id().value);
 }
 
@@ -136,7 +136,7 @@ Result<void> advance_without_restarts(CaStore& store, OperationId rollout) {
     return store.advance(RolloutPoint::after_restarts, rollout);
 }
 
-Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority& ca) {
+Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Ca& ca) {
     const auto agents = QUORATE_TRY(store.ask_agents());
     for (const MemberReport& agent : agents)
         if (trusts_others(agent, pki::fingerprints_in(ca.certificates))) return true;
@@ -144,7 +144,7 @@ Result<bool> some_etcd_trusts_old_ca(const CaStore& store, const pki::Authority&
 }
 
 // Refuses a second step that would cut clients off. Returns the id of its rollout.
-Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Authority ca) {
+Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Ca ca) {
     // An expired CA has cut every client off already, so no client needs time.
     if (pki::has_expired(ca)) {
         QUORATE_TRY(advance_without_restarts(store, new_rollout_id(CaRollout::begin, ca)));

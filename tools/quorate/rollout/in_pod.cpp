@@ -1,7 +1,7 @@
 #include "tools/quorate/rollout/in_pod.hpp"
 
 #include "adapters/agent/etcd_start.hpp"
-#include "adapters/places/pod/pki.hpp"
+#include "adapters/kube/pki.hpp"
 #include "core/rules/operations.hpp"
 #include "tools/cli/exit.hpp"
 

@@ -6,8 +6,8 @@
 
 #include "adapters/base/record_store.hpp"
 #include "adapters/config/agent_config.hpp"
-#include "adapters/places/pod/client.hpp"
-#include "adapters/places/pod/store.hpp"
+#include "adapters/kube/client.hpp"
+#include "adapters/kube/store.hpp"
 
 namespace quorate::cli {
 

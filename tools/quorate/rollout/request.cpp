@@ -3,7 +3,7 @@
 #include <iostream>
 
 #include "adapters/agent/etcd_start.hpp"
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/remote/operation.hpp"
 
@@ -17,9 +17,9 @@ std::optional<std::uint32_t> desired_replicas_in(const machine::Layout& layout) 
 }
 
 bool has_same_change(const machine::Layout& layout, const Operation& running,
-                     const SetupChange& change) {
+                     const machine::SetupChange& change) {
     const auto other = read_generation(layout, running.id);
-    return change != SetupChange() && other && *other == change;
+    return change != machine::SetupChange() && other && *other == change;
 }
 
 }  // namespace

@@ -5,15 +5,15 @@
 #include <optional>
 #include <string>
 
+#include "adapters/places/machine/generations.hpp"
 #include "tools/quorate/remote/remote.hpp"
-#include "tools/quorate/rollout/generations.hpp"
 
 namespace quorate::cli {
 
 struct RolloutRequest {
     OperationId id;
     std::string title;  // Operation::title
-    SetupChange change = {};
+    machine::SetupChange change = {};
 };
 
 // Prints each step and every failure. On a machine it first writes the generation. If an

@@ -4,9 +4,9 @@
 #include <iostream>
 
 #include "adapters/base/json_field.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/backup_in_pod.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/source.hpp"
@@ -17,17 +17,18 @@ namespace {
 
 struct BackupArguments {
     std::string dir = default_dir();
-    BackupChange change;
+    machine::BackupChange change;
     bool snapshots_only = false;
     bool continuous = false;
     bool begins_empty = false;
 };
 
 // The next `up` applies quorate.yaml again, and would undo the change without a word.
-Result<void> check_against_config(const machine::Layout& layout, const BackupChange& change) {
+Result<void> check_against_config(const machine::Layout& layout,
+                                  const machine::BackupChange& change) {
     agent::Choices choices;
     if (auto read = agent::set_from_yaml(choices, layout.config()); !read) return read;
-    const BackupChange file = backup_change_of(choices);
+    const machine::BackupChange file = machine::backup_change_of(choices);
     const auto differs = [](const auto& one, const auto& other) {
         return !one.empty() && !other.empty() && one != other;
     };
@@ -47,7 +48,7 @@ Result<void> check_against_config(const machine::Layout& layout, const BackupCha
     return {};
 }
 
-Result<void> check_backup_home(const machine::Layout& layout, const BackupChange& change) {
+Result<void> check_backup_home(const machine::Layout& layout, const machine::BackupChange& change) {
     if (auto machine = must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade");
         !machine)
         return machine;
@@ -57,21 +58,22 @@ Result<void> check_backup_home(const machine::Layout& layout, const BackupChange
 }
 
 // A machine was lost, and a script sets up the new one as it did the old one.
-Result<void> check_not_empty_beside(const machine::Layout& layout, const BackupPlan& plan) {
+Result<void> check_not_empty_beside(const machine::Layout& layout,
+                                    const machine::BackupPlan& plan) {
     const auto has_data = [](const MemberReport& member) { return member.revision > Revision{1}; };
     if (std::ranges::any_of(cluster_status(layout).members, has_data)) return {};
     const ScopedVariables variables = with_variables_of(plan);
-    return check_new_cluster_beside(plan.settings.store,
-                                    "to restore it, run quorate restore plan " +
-                                        as_word(plan.settings.store) + in_dir(layout) +
-                                        "; to back up this cluster beside it, add --begin-empty");
+    return agent::check_new_cluster_beside(
+        plan.settings.store, "to restore it, run quorate restore plan " +
+                                 as_word(plan.settings.store) + in_dir(layout) +
+                                 "; to back up this cluster beside it, add --begin-empty");
 }
 
-Exit change_backup(const BackupArguments& arguments, const BackupChange& change) {
+Exit change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto fine = check_backup_home(layout, change); !fine)
         return fail(Exit::usage, fine.error());
-    const auto plan = plan_backup(layout, change);
+    const auto plan = plan_backup(layout, change, warn);
     if (!plan) return fail(Exit::usage, plan.error());
     if (plan->is_other_store && !arguments.begins_empty)
         if (auto fine = check_not_empty_beside(layout, *plan); !fine)
@@ -94,7 +96,7 @@ Exit change_backup(const BackupArguments& arguments, const BackupChange& change)
 
 void add_backup(const Verb& program) {
     auto arguments = std::make_shared<BackupArguments>();
-    BackupChange& change = arguments->change;
+    machine::BackupChange& change = arguments->change;
     const Verb verb =
         program.add_verb("backup", "turns the cluster's backup on or off while the cluster runs");
     const Verb enable = verb.add_verb(

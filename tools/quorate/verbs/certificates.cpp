@@ -1,12 +1,12 @@
 // quorate certificates: lists them, and issues new ones before they are due.
 #include <iostream>
 
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
-#include "adapters/pki/authority.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/pod.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/rollout/ca_rotation.hpp"
@@ -26,7 +26,7 @@ struct CertificatesArguments : TargetArguments {
 };
 
 fs::path certificates_in_home(const machine::Layout& layout) {
-    return is_pod(layout) ? fs::path(pod_pki_dir) : layout.pki();
+    return is_pod(layout) ? fs::path(kube::pod_pki_dir) : layout.pki();
 }
 
 const char* name_of(pki::Stage stage) {
@@ -48,7 +48,7 @@ std::string rotation_of(const machine::Layout& layout, const char* flags) {
 Result<Json> listing_of(const fs::path& dir) {
     const auto listed = pki::list(dir);
     if (!listed) return tl::unexpected(listed.error());
-    const auto ca = pki::read_authority(dir);
+    const auto ca = pki::read_ca(dir);
     const pki::Stage stage = ca && *ca ? pki::stage_of(**ca) : pki::Stage::settled;
     Json all = Json::array();
     for (const pki::Listed& one : *listed)
@@ -146,8 +146,7 @@ Exit rotate(const CertificatesArguments& arguments) {
     }
     const fs::path dir = certificates_in_home(layout);
     if (is_pod(layout))
-        if (auto taken = take_authority_in_pod(dir); !taken)
-            return fail(Exit::failed, taken.error());
+        if (auto taken = take_ca_in_pod(dir); !taken) return fail(Exit::failed, taken.error());
     const auto renewed = pki::renew(dir);
     if (!renewed) return fail(Exit::failed, renewed.error());
     std::cout << "reissued:";

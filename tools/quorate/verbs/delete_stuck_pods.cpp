@@ -1,8 +1,8 @@
-// quorate delete-stuck-pods: the program of the chart's Job (adapters/places/pod/stuck_pods.hpp).
+// quorate delete-stuck-pods: the program of the chart's Job (adapters/kube/stuck_pods.hpp).
 #include <iostream>
 
-#include "adapters/places/pod/access.hpp"
-#include "adapters/places/pod/stuck_pods.hpp"
+#include "adapters/kube/access.hpp"
+#include "adapters/kube/stuck_pods.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

@@ -4,11 +4,11 @@
 #include <iostream>
 #include <thread>
 
+#include "adapters/places/machine/setup.hpp"
+#include "adapters/places/machine/supervisor.hpp"
 #include "core/findings.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/setup.hpp"
-#include "tools/quorate/supervisor.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -18,7 +18,7 @@ constexpr Span margin = seconds(30);  // on top of the agents' grace period
 constexpr Span quiet_for = seconds(5);
 
 Span patience_of(const machine::Layout& layout) {
-    const auto setup = read_setup(layout.setup());
+    const auto setup = machine::read_setup(layout.setup());
     const agent::Choices choices = setup && *setup ? (*setup)->choices : agent::Choices();
     return choices.grace_period + margin;
 }

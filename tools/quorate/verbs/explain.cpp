@@ -4,8 +4,8 @@
 #include <iostream>
 
 #include "adapters/base/json_field.hpp"
+#include "adapters/base/json_text.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/remote.hpp"
@@ -97,9 +97,9 @@ Exit explain(const ExplainArguments& arguments) {
     if (arguments.last) in_pod.insert(in_pod.end(), {"--last", std::to_string(*arguments.last)});
     const auto replies = target->ask(in_pod, [&](const machine::Layout& layout, Ordinal replica) {
         // Replica 0 gets the data of a migration.
-        const auto more = replica == Ordinal{0} ? migration_decisions(MigrationFiles(layout))
+        const auto more = replica == Ordinal{0} ? migration_decisions(migration_files(layout))
                                                 : std::vector<api::Explained>();
-        return decisions_as_json(is_pod(layout) ? pod_journal_dir : layout.journal(replica),
+        return decisions_as_json(is_pod(layout) ? kube::pod_journal_dir : layout.journal(replica),
                                  replica, arguments, more);
     });
     if (target->home() && replies.empty())

@@ -11,21 +11,22 @@
 #include <utility>
 #include <vector>
 
+#include <iostream>
+#include "adapters/backup/continuous_backup.hpp"
+#include "adapters/backup/drill.hpp"
+#include "adapters/backup/prune.hpp"
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
-#include "adapters/places/machine/file_lock.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/continuous_backup.hpp"
 #include "tools/quorate/create_snapshot.hpp"
-#include "tools/quorate/drill.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/prune.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
 
@@ -123,7 +124,7 @@ fs::path workplace_of(const FollowArguments& arguments, const machine::Layout& l
 // An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
 Result<ServingMember> member_without_loss(const FollowArguments& arguments,
                                           const fs::path& scratch) {
-    auto member = member_at(arguments.endpoint, arguments.keys, scratch);
+    auto member = backup::member_at(arguments.endpoint, arguments.keys, scratch);
     if (!member || !member->port) return member;
     const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
     if (auto agreed = check_consent(losses, arguments.give_up, arguments.endpoint); !agreed)
@@ -137,26 +138,27 @@ Exit follow(const FollowArguments& arguments) {
     metrics::BackupMetrics metrics;
     const machine::Layout layout = home_at(arguments.dir);
     const bool is_on_machine = arguments.endpoint.empty() && !is_pod(layout);
-    FollowReport report(
-        {arguments.report, arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},
+    backup::FollowReport report(
+        {[](const std::string& line) { std::cout << line << std::endl; }, warn, arguments.report,
+         arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},
         metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
         return fail(Exit::usage, cause);
     };
-    const auto schedule = revisions::parse_schedule(arguments.schedule);
+    const auto schedule = backup::parse_schedule(arguments.schedule);
     if (!schedule) return refuse("--schedule: " + text_of(schedule.error()));
-    const auto drills = drills_of(arguments.drill);
+    const auto drills = backup::drills_of(arguments.drill);
     if (!drills) return refuse(text_of(drills.error()));
     if (*drills && encrypts)
         return refuse("--drill excludes --encrypt-to: a drill would need the private key");
     const auto prove_every = duration_of("--prove-every", arguments.prove_every);
     if (!prove_every) return Exit::usage;
-    const auto keep = retention_of(arguments.keep);
+    const auto keep = backup::retention_of(arguments.keep);
     if (!keep) return refuse(text_of(keep.error()));
     // If an earlier run had it, its disk or the like is only away now.
     if (const auto opened = store::open_store(arguments.store);
-        !opened && (arguments.spool.empty() || !revisions::Spool(arguments.spool).noted()))
+        !opened && (arguments.spool.empty() || !backup::Spool(arguments.spool).noted()))
         return refuse(text_of(opened.error()));
     report.refuse("");
 
@@ -177,7 +179,7 @@ Exit follow(const FollowArguments& arguments) {
         warn(text_of(lock.error()) + "; a restart loses changes not yet written to the store");
         place = own_spool.path();
     }
-    const revisions::Spool spool(place);
+    const backup::Spool spool(place);
     spool.tidy();
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, stop);
@@ -197,8 +199,8 @@ Exit follow(const FollowArguments& arguments) {
                                   .can_continue = !encrypts || arguments.snapshots_only,
                                   .drills = drills->has_value(),
                                   .snapshots_only = arguments.snapshots_only};
-    Drill drill(*drills, arguments.store, arguments.etcd);
-    ContinuousBackup(
+    backup::Drill drill(*drills, arguments.store, arguments.etcd, warn);
+    backup::ContinuousBackup(
         {arguments.store, find_member, arguments.public_keys, *schedule, *keep, workplace, rules},
         spool, drill, report, stopping)
         .back_up();

@@ -105,7 +105,7 @@ Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl
     const FileDescriptor out(create_private_file(part.path()));
     if (out.get() < 0) return failed("create", errno, part.path());
     const auto said =
-        cluster.exec(pod, {"quorate", "journal", "export", pod_journal_dir, "-"}, out.get());
+        cluster.exec(pod, {"quorate", "journal", "export", kube::pod_journal_dir, "-"}, out.get());
     if (!said) return tl::unexpected(said.error());
     if (auto kept = sync(part.path()); !kept) return tl::unexpected(kept.error());
     const auto whole = journal::open_exported(part.path());

@@ -35,12 +35,12 @@ Exit log(const LogArguments& arguments) {
     if (!target) return target.error();
     if (target->replicas().size() != 1)
         return fail(Exit::usage, "--replica: is required; each replica has its own log");
-    const auto replies =
-        target->ask({"quorate", "log", "--last", std::to_string(arguments.last)},
-                    [&](const machine::Layout& layout, Ordinal replica) {
-                        return end_of_log(is_pod(layout) ? pod_etcd_log : layout.etcd_log(replica),
-                                          arguments.last);
-                    });
+    const auto replies = target->ask(
+        {"quorate", "log", "--last", std::to_string(arguments.last)},
+        [&](const machine::Layout& layout, Ordinal replica) {
+            return end_of_log(is_pod(layout) ? kube::pod_etcd_log : layout.etcd_log(replica),
+                              arguments.last);
+        });
     const Result<std::string>& text = replies.at(0).said;
     if (!text)
         return target->home() ? fail(Exit::failed, text.error())

@@ -4,7 +4,9 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
 #include "tools/cli/duration.hpp"
@@ -12,9 +14,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/on_machine.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/migration/source.hpp"
 #include "tools/quorate/migration/switch.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -30,11 +30,11 @@ struct MigrateArguments {
     std::string timeout = "10m";
     std::string token;
     std::string then;
-    MigrationSource source;
+    migration::MigrationSource source;
 };
 
 // After the switch, by `abort SOURCE` or by hand. False also when the source is gone.
-bool source_is_reopened(const machine::Layout& layout, const MigrationState& state) {
+bool source_is_reopened(const machine::Layout& layout, const migration::MigrationState& state) {
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     const auto source = open_source(state.source, scratch.path());
     return source && !(*source)->is_closed().value_or(true);
@@ -82,7 +82,7 @@ class MigrationCommand {
     }
 
   private:
-    Result<MigrationState> planned() const {
+    Result<migration::MigrationState> planned() const {
         QUORATE_TRY(must_not_be_in_a_pod(layout_, "configure the migration in the Helm values"));
         auto state = QUORATE_TRY(files_.read_state());
         if (state) return std::move(*state);
@@ -92,7 +92,7 @@ class MigrationCommand {
     Exit ask_and_watch(bool aborts) {
         const auto timeout = duration_of("--timeout", arguments_.timeout);
         if (!timeout) return Exit::usage;
-        MigrationRequest request{
+        migration::MigrationRequest request{
             new_operation_id(),        arguments_.token, aborts, arguments_.then,
             arguments_.source.give_up, *timeout,         {},     {}};
         add_surroundings(request);
@@ -147,9 +147,9 @@ class MigrationCommand {
         return taken;
     }
 
-    void print_steps(const MigrationState& state, OperationId id) {
+    void print_steps(const migration::MigrationState& state, OperationId id) {
         std::size_t number = 0;
-        for (const MigrationRun& run : state.runs)
+        for (const migration::MigrationRun& run : state.runs)
             for (const auto& [record, at, detail] : run.entries) {
                 if (run.request != id || ++number <= printed_entries_) continue;
                 printed_entries_ = number;
@@ -160,7 +160,7 @@ class MigrationCommand {
             }
     }
 
-    Exit print_result(const MigrationResult& result) const {
+    Exit print_result(const migration::MigrationResult& result) const {
         if (result.exit == 0) {
             std::cout << result.message << std::endl;
             return Exit::ok;
@@ -172,7 +172,7 @@ class MigrationCommand {
     }
 
     // Only the control plane is left to start, unless the source has been put back into use.
-    Exit switch_when_done(const MigrationState& state) {
+    Exit switch_when_done(const migration::MigrationState& state) {
         if (!attendance_) {
             if (!clients_.is_unfinished() || clients_.is_attended())
                 return fail(Exit::refused, "this migration is already complete");
@@ -193,7 +193,7 @@ class MigrationCommand {
 
     const MigrateArguments& arguments_;
     const machine::Layout layout_ = home_at(arguments_.dir);
-    const MigrationFiles files_{layout_};
+    const migration::MigrationFiles files_{layout_};
     const ClientSwitch clients_{files_.folder()};
     std::optional<machine::FileLock> attendance_;  // only with --then
     bool has_switched_ = false;
@@ -203,14 +203,14 @@ class MigrationCommand {
 
 Exit status(const MigrateArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    const auto state = MigrationFiles(layout).read_state();
+    const auto state = migration_files(layout).read_state();
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
         std::cout << "no migration was planned in " << layout.root().string()
                   << "; select another cluster with --dir" << std::endl;
         return Exit::ok;
     }
-    const MigrationState& now = **state;
+    const migration::MigrationState& now = **state;
     const auto unfinished = unfinished_migration(layout);
     if (arguments.output == "json") {
         const MigrationReport ended{now.source.place, now.phase, now.revision, false, "", "", ""};
@@ -235,7 +235,7 @@ Exit status(const MigrateArguments& arguments) {
 }
 
 // An old store whose new cluster is gone.
-Exit reopen(const MigrationSource& place) {
+Exit reopen(const migration::MigrationSource& place) {
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
     auto source = open_source(place, scratch.path());
@@ -274,7 +274,7 @@ void add_migrate(const Verb& program) {
     shown.runs([arguments] { return status(*arguments); });
 
     add("explain", "prints each decision of the migration, with its rule").runs([arguments] {
-        return replay_migration(MigrationFiles(home_at(arguments->dir)), false);
+        return replay_migration(migration_files(home_at(arguments->dir)), false);
     });
 
     const Verb aborted =

@@ -7,22 +7,24 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "adapters/migration/open_source.hpp"
 #include "adapters/migration/survey.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/file_lock.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/users.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/on_machine.hpp"
-#include "tools/quorate/migration/source.hpp"
-#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/setup.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -33,7 +35,7 @@ using Json = nlohmann::json;
 struct PlanArguments {
     std::string dir = default_dir();
     std::string output = "text";
-    MigrationSource source;
+    migration::MigrationSource source;
 };
 
 // What a trial copy of the source showed.
@@ -102,7 +104,7 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 
 // Fails with the next step when the source does not fit.
 Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& trial) {
-    const auto setup = read_setup(layout.setup());
+    const auto setup = machine::read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     const auto desired = machine::read_desired(layout.desired());
     if (!desired) return tl::unexpected(desired.error());
@@ -224,7 +226,7 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"token", token}};
 }
 
-std::string token_of(const MigrationSource& source, const ClusterStatus& status) {
+std::string token_of(const migration::MigrationSource& source, const ClusterStatus& status) {
     Sha256 hash;
     for (const std::string& part : {source.place, status.lineage.value_or(Lineage{}).value,
                                     std::to_string(status.epoch.value_or(Epoch{}).value)})
@@ -239,7 +241,7 @@ Exit plan_migration(const PlanArguments& arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const MigrationFiles files(layout);
+    const migration::MigrationFiles files = migration_files(layout);
     const auto alone = machine::FileLock::attempt(files.lock());
     if (!alone || present(files.request()))
         return fail(Exit::refused,
@@ -252,11 +254,11 @@ Exit plan_migration(const PlanArguments& arguments) {
     if (auto empty = must_be_empty(layout, *member); !empty)
         return fail(Exit::refused, empty.error());
 
-    MigrationState state;
+    migration::MigrationState state;
     state.source = with_absolute_paths(arguments.source);
     state.token = token_of(state.source, status);
     const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state.source, scratch.path(), layout.setup());
+    auto source = open_source(state.source, scratch.path(), kept_etcd(layout));
     if (!source) return fail(Exit::usage, source.error());
     if (auto open = must_take_writes(**source, state.source); !open)
         return fail(open.error().kind == FailureKind::refused ? Exit::refused : Exit::usage,
@@ -288,7 +290,7 @@ Exit plan_migration(const PlanArguments& arguments) {
 
 }  // namespace
 
-Option add_source(const Verb& verb, MigrationSource& source) {
+Option add_source(const Verb& verb, migration::MigrationSource& source) {
     verb.add_option(
         "--keys", source.keys,
         "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");

@@ -9,14 +9,14 @@
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
-#include "tools/quorate/whole_journal.hpp"
+#include "tools/quorate/verbs/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {
 
 Exit replay_journal(const std::string& path, bool quiet) {
     const std::filesystem::path file = path;
-    if (const MigrationFiles files(file.parent_path()); files.state() == file)
+    if (const migration::MigrationFiles files(file.parent_path()); files.state() == file)
         return replay_migration(files, quiet);
     const auto source = open_source(path);
     if (!source) return fail(Exit::journal, source.error());

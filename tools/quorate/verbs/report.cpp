@@ -19,7 +19,7 @@
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/verbs/journal.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
-#include "tools/quorate/whole_journal.hpp"
+#include "tools/quorate/verbs/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -62,7 +62,7 @@ Result<void> read_account(const fs::path& path, ReportSources& into) {
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
 std::vector<fs::path> journals_at(const std::string& path) {
     const machine::Layout layout = home_at(path);
-    if (is_pod(layout)) return {pod_journal_dir};
+    if (is_pod(layout)) return {kube::pod_journal_dir};
     std::vector<fs::path> found;
     std::error_code error;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
@@ -85,7 +85,7 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
                 path +
                     ": not found; specify a cluster directory, exported journals, or --namespace");
         into.name += (into.name.empty() ? "" : ", ") + home_at(path).root().filename().string();
-        std::ranges::move(migration_decisions(MigrationFiles(home_at(path))),
+        std::ranges::move(migration_decisions(migration_files(home_at(path))),
                           std::back_inserter(into.migration));
         for (const fs::path& one : journals_at(path))
             if (const auto read = read_account(one, into); !read)

@@ -4,14 +4,15 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/places/machine/record.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/migration/state.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/state.hpp"
-#include "tools/quorate/print/json_text.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -78,7 +79,7 @@ Exit plan(RestoreArguments arguments) {
                                                 *member, arguments.output == "json")
                       : fail(Exit::refused, member.error());
     if (member) await_deletion_in_backup(arguments.source, *member);
-    if (auto found = check_source(arguments.source); !found)
+    if (auto found = check_source(arguments.source, warn); !found)
         return fail(Exit::usage, found.error());
     const auto record = machine::read_record(layout.record());
     if (!record) return fail(Exit::refused, record.error());
@@ -121,7 +122,7 @@ Exit apply(const RestoreArguments& arguments) {
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    if (present(MigrationFiles(layout).request()))
+    if (present(migration_files(layout).request()))
         return fail(Exit::refused,
                     "a migration into this cluster is running; see quorate migrate status" +
                         in_dir(layout));

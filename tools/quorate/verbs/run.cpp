@@ -5,22 +5,22 @@
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/agent/etcd_start.hpp"
+#include "adapters/base/own_program.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/machine/sockets.hpp"
 #include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/machine/record.hpp"
-#include "adapters/places/machine/sockets.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/machine/generations.hpp"
 #include "adapters/places/machine_place.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/operations.hpp"
 #include "tools/cli/commit.hpp"
-#include "tools/cli/etcd_binary.hpp"
-#include "tools/cli/own_program.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/pod.hpp"
-#include "tools/quorate/restore/beginning.hpp"
-#include "tools/quorate/rollout/generations.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -45,7 +45,7 @@ agent::BackupSpec backup_on_one_machine(const machine::Layout& layout, Ordinal s
     program.name = "backup";
     program.program = own_program();
     program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
-    program.environment = environment_without_store_variables();
+    program.environment = machine::environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
     backup.how_to_change = "run `quorate backup enable STORE`";
     backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
@@ -67,22 +67,22 @@ OperationId generation_of(const agent::AgentConfig& config, const machine::Layou
 }
 
 struct Start {
-    Setup setup;
-    EtcdBinary etcd;
+    machine::Setup setup;
+    process::EtcdBinary etcd;
 };
 
 // The generation is read before the kept Setup: it is deleted only after it has become part of
 // that.
 Result<Start> start_with(OperationId generation, const machine::Layout& layout, Ordinal self) {
-    SetupChange change;
+    machine::SetupChange change;
     if (generation != OperationId{}) {
         change = QUORATE_TRY(read_generation(layout, generation));
         QUORATE_TRY(pki::advance_ca(pki::RolloutPoint::before_restart, generation, layout.pki()));
     }
-    const Setup kept = QUORATE_TRY(kept_setup(layout));
-    const Setup setup = QUORATE_TRY(with_change(kept, change));
+    const machine::Setup kept = QUORATE_TRY(kept_setup(layout));
+    const machine::Setup setup = QUORATE_TRY(with_change(kept, change));
     // Reads the version again at every start: the package may have been upgraded since.
-    const EtcdBinary etcd = QUORATE_TRY(find_etcd(etcd_of(setup, self).string()));
+    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(etcd_of(setup, self).string()));
     return Start{setup, etcd};
 }
 
@@ -102,7 +102,7 @@ struct LocalAgent {
 
 Result<LocalAgent> local_agent(const machine::Layout& layout, std::uint32_t ordinal) {
     QUORATE_TRY(machine::check_socket_directory(layout));
-    const auto kept = QUORATE_TRY(read_setup(layout.setup()));
+    const auto kept = QUORATE_TRY(machine::read_setup(layout.setup()));
     if (!kept)
         return refused("there is no cluster; quorate up creates one and starts its agents",
                        layout.root());
@@ -126,7 +126,7 @@ Result<LocalAgent> local_agent(const machine::Layout& layout, std::uint32_t ordi
         start = start_with({}, layout, config.self);
     }
     if (!start) return tl::unexpected(start.error());
-    const Setup& setup = start->setup;
+    const machine::Setup& setup = start->setup;
     const agent::Choices& choices = setup.choices;
     const machine::Seal seal =
         setup.tls ? machine::Seal(config.paths.pki, [](const std::string& line) { warn(line); })

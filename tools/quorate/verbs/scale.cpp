@@ -1,10 +1,10 @@
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/setup.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -20,7 +20,7 @@ struct ScaleArguments {
 // Checks only the ports of new replicas: replicas that ran before may still be stopping.
 Result<void> check_new_ports(const machine::Layout& layout, const Desired& before,
                              std::uint32_t replicas) {
-    auto setup = read_setup(layout.setup());
+    auto setup = machine::read_setup(layout.setup());
     if (!setup) return tl::unexpected(setup.error());
     std::error_code error;
     for (std::uint32_t i = before.replicas; i < replicas; ++i)

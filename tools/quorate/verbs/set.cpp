@@ -5,8 +5,8 @@
 #include <limits>
 
 #include "adapters/config/quota.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -33,21 +33,21 @@ struct SetArguments {
 
 bool is_backup_key(const std::string& key) { return key.starts_with("backup_"); }
 
-Assignments values_by_key(const agent::Choices& choices) {
-    Assignments values;
+machine::Assignments values_by_key(const agent::Choices& choices) {
+    machine::Assignments values;
     for (const agent::KeyText& key : agent::keys_of(choices))
         values[key.key] = key.value;
     return values;
 }
 
-Bytes quota_in(const Setup& setup) {
+Bytes quota_in(const machine::Setup& setup) {
     return agent::quota_in_force(agent::extra_arguments_of(setup.choices));
 }
 
 Exit list_settings(const machine::Layout& layout) {
     const auto setup = kept_setup(layout);
     if (!setup) return fail(Exit::failed, setup.error());
-    const Assignments defaults = values_by_key({});
+    const machine::Assignments defaults = values_by_key({});
     std::vector<std::vector<std::string>> rows = {{"KEY", "FROM", "VALUE"}};
     for (const auto& [key, value, meaning] : agent::keys_of(setup->choices)) {
         if (is_backup_key(key)) continue;
@@ -79,13 +79,14 @@ std::string flags_of_up(const SetArguments& arguments) {
 }
 
 // An unset key gets its value from quorate.yaml, or else its default, as at the next `up`.
-Result<SetupChange> setup_change_of(const SetArguments& arguments, const machine::Layout& layout) {
-    const auto given = parse_assignments(arguments.set);
+Result<machine::SetupChange> setup_change_of(const SetArguments& arguments,
+                                             const machine::Layout& layout) {
+    const auto given = machine::parse_assignments(arguments.set);
     if (!given) return refused(given.error().what, "");
-    SetupChange change{.values = *given};
+    machine::SetupChange change{.values = *given};
     agent::Choices unassigned;
     if (!arguments.unset.empty()) QUORATE_TRY(agent::set_from_yaml(unassigned, layout.config()));
-    const Assignments fallback = values_by_key(unassigned);
+    const machine::Assignments fallback = values_by_key(unassigned);
     for (const std::string& key : arguments.unset) {
         if (!fallback.contains(key))
             return refused("unknown key \"" + key + "\"; quorate set lists the keys", "--unset");
@@ -115,10 +116,11 @@ Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
 }
 
 // Returns the Setup after the change.
-Result<Setup> check_change(const SetArguments& arguments, const machine::Layout& layout,
-                           const Setup& before, const SetupChange& change) {
-    const Setup after = QUORATE_TRY(with_change(before, change));
-    QUORATE_TRY(check_quota_is_named_once(change.values, after.choices));
+Result<machine::Setup> check_change(const SetArguments& arguments, const machine::Layout& layout,
+                                    const machine::Setup& before,
+                                    const machine::SetupChange& change) {
+    const machine::Setup after = QUORATE_TRY(with_change(before, change));
+    QUORATE_TRY(machine::check_quota_is_named_once(change.values, after.choices));
     if (after.choices.peers_over != before.choices.peers_over)
         return refused(
             "cannot change while the cluster runs, because restarted agents could not reach the "
@@ -126,7 +128,8 @@ Result<Setup> check_change(const SetArguments& arguments, const machine::Layout&
                 in_dir(layout) + ", then quorate up" + flags_of_up(arguments) + in_dir(layout),
             "peers_over");
     if (after.choices.etcd_arguments != before.choices.etcd_arguments) {
-        const EtcdBinary etcd = QUORATE_TRY(find_etcd(etcd_of(after, Ordinal{0}).string()));
+        const process::EtcdBinary etcd =
+            QUORATE_TRY(process::find_etcd(etcd_of(after, Ordinal{0}).string()));
         QUORATE_TRY(try_arguments(etcd, after.choices.etcd_arguments));
     }
     if (quota_in(after) < quota_in(before)) QUORATE_TRY(check_data_fits(layout, quota_in(after)));
@@ -143,7 +146,7 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
 }
 
 // Arguments of etcd may hold a secret, and the title is shown to everybody.
-std::string title_of_change(const SetupChange& change) {
+std::string title_of_change(const machine::SetupChange& change) {
     std::string title = "set";
     for (const auto& [key, value] : change.values)
         if (change.unset.contains(key))

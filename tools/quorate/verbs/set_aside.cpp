@@ -4,12 +4,12 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/status/status.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"

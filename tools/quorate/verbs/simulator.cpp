@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "tools/cli/own_program.hpp"
+#include "adapters/base/own_program.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

@@ -6,27 +6,28 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/backup/manifest.hpp"
+#include "adapters/backup/prune.hpp"
 #include "adapters/backup/snapshot.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/json_reader.hpp"
+#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/object_store/check.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/seed/private_etcd.hpp"
+#include "adapters/seed/stopped_member.hpp"
 #include "adapters/seed/verify_snapshot.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/print/json_text.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/prune.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/follow.hpp"
@@ -35,9 +36,20 @@
 namespace quorate::cli {
 namespace {
 
+std::string render_surplus(const backup::Surplus& surplus) {
+    std::vector<std::vector<std::string>> rows{{"NAME", "CLUSTER", "SIZE", "REASON TO KEEP"}};
+    for (const auto& [snapshot, reason] : surplus.kept)
+        rows.push_back({snapshot.name, snapshot.origin.name, render_size(snapshot.size), reason});
+    for (const backup::Manifest& one : surplus.snapshots)
+        rows.push_back({one.name, one.origin.name, render_size(one.size), "- (delete)"});
+    for (const std::string& object : surplus.unfinished)
+        rows.push_back({object, "", "", "- (delete this unfinished object)"});
+    return render_table(rows);
+}
+
 using Json = nlohmann::json;
 using Words = std::vector<std::string>;
-using revisions::Manifest;
+using backup::Manifest;
 
 struct CreateArguments : NewSnapshotArguments {
     std::string dir = default_dir();
@@ -67,7 +79,7 @@ std::string render_proof(const Manifest& one, Instant drilled_at) {
 
 // How far the changes after a snapshot reach.
 std::string render_reach(const std::vector<store::Object>& objects, const Manifest& one) {
-    const auto pieces = revisions::pieces_of(objects, one);
+    const auto pieces = backup::pieces_of(objects, one);
     if (pieces.empty()) return "-";
     return std::to_string(pieces.back().last.value) + " of " + utc_text(pieces.back().complete_at);
 }
@@ -86,7 +98,7 @@ std::string render(const std::vector<Manifest>& all, const std::vector<store::Ob
         rows.push_back(
             {one.name, utc_text(one.taken_at), std::to_string(one.content.revision.value),
              render_reach(objects, one), std::to_string(one.content.keys), render_size(one.db_size),
-             render_size(one.size), render_proof(one, revisions::drilled_at(objects, one.name)),
+             render_size(one.size), render_proof(one, backup::drilled_at(objects, one.name)),
              one.encrypted ? "age" : "-",
              one.signer.empty() ? "no" : one.signer.substr(0, 16) + "...", one.origin.etcd_version,
              one.origin.name, one.origin.lineage.value.substr(0, 8),
@@ -106,25 +118,24 @@ Exit create(CreateArguments arguments) {
     return create_snapshot(arguments, workplace, [&] {
         if (here) return serving_member(layout, cluster_status(layout));
         return arguments.data.empty()
-                   ? member_at(arguments.endpoint, arguments.keys, scratch.path())
-                   : member_of_files(arguments.data, arguments.etcd, scratch.path(),
-                                     arguments.give_up);
+                   ? backup::member_at(arguments.endpoint, arguments.keys, scratch.path())
+                   : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
+                                            arguments.give_up);
     });
 }
 
 Exit list(const SnapshotArguments& arguments) {
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
-    const auto listed = revisions::list_snapshots(**store);
+    const auto listed = backup::list_snapshots(**store);
     if (!listed) return fail(Exit::failed, listed.error());
     for (const Failure& one : listed->damaged)
         warn(text_of(one));
     if (arguments.output == "json") {
         Json json = Json::array();
         for (const Manifest& one : listed->snapshots) {
-            json.push_back(parse_json(revisions::to_json(one)));
-            if (const Instant at = revisions::drilled_at(listed->objects, one.name);
-                at != Instant{})
+            json.push_back(parse_json(backup::to_json(one)));
+            if (const Instant at = backup::drilled_at(listed->objects, one.name); at != Instant{})
                 json.back()["drilled_at_us"] = at.us;
         }
         std::cout << json_lines(json) << std::endl;
@@ -138,7 +149,7 @@ Exit list(const SnapshotArguments& arguments) {
 
 // The snapshot of the state that `source` means.
 tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const Source& source) {
-    const auto listed = revisions::list_snapshots(store);
+    const auto listed = backup::list_snapshots(store);
     if (!listed) return tl::unexpected(fail(Exit::failed, listed.error()));
     Source newest = source;
     newest.moment = {};
@@ -178,13 +189,13 @@ Exit get(const SnapshotArguments& arguments) {
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
     if (const auto one = chosen(**store, source); !one) return one.error();
-    if (auto found = check_source(source); !found) return fail(Exit::usage, found.error());
+    if (auto found = check_source(source, warn); !found) return fail(Exit::usage, found.error());
     if (parse_utc(arguments.to))
         return fail(Exit::usage,
                     "--to " + arguments.to +
                         ": looks like a time; use --at for the time and --to for the output file");
     if (present(to)) return fail(Exit::usage, arguments.to + ": already exists");
-    const auto got = fetch(source, to);
+    const auto got = fetch_source(source, to, warn);
     if (!got) return unusable(got.error());
     if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
         std::filesystem::remove(to, error);
@@ -204,7 +215,7 @@ Exit get(const SnapshotArguments& arguments) {
 Exit verify(const SnapshotArguments& arguments) {
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
-    const auto etcd = find_etcd(arguments.etcd);
+    const auto etcd = process::find_etcd(arguments.etcd);
     if (!etcd) return fail(Exit::usage, etcd.error());
     if (auto tool = agent::restore_tool(etcd->path, etcd->version); !tool)
         return fail(Exit::usage, tool.error());
@@ -228,11 +239,11 @@ Exit erase(const SnapshotArguments& arguments) {
     if (!objects) return fail(Exit::failed, objects.error());
     for (const std::string& name : arguments.names)
         if (std::none_of(objects->begin(), objects->end(), [&](const store::Object& object) {
-                return object.name == revisions::manifest_object(name);
+                return object.name == backup::manifest_object(name);
             }))
             return fail(Exit::usage, name + ": no such snapshot; see quorate snapshot list");
     for (const std::string& name : arguments.names) {
-        if (auto gone = revisions::delete_snapshot(**store, *objects, name); !gone)
+        if (auto gone = backup::delete_snapshot(**store, *objects, name); !gone)
             return fail(Exit::failed, gone.error());
         std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
     }
@@ -240,21 +251,21 @@ Exit erase(const SnapshotArguments& arguments) {
 }
 
 Exit prune(const SnapshotArguments& arguments) {
-    const auto keep = revisions::parse_retention(arguments.keep);
+    const auto keep = backup::parse_retention(arguments.keep);
     if (!keep) return fail(Exit::usage, "--keep: " + text_of(keep.error()));
     auto store = store::open_store(arguments.store);
     if (!store) return fail(Exit::usage, store.error());
-    const auto listed = revisions::list_snapshots(**store);
+    const auto listed = backup::list_snapshots(**store);
     if (!listed) return fail(Exit::failed, listed.error());
-    const Surplus surplus = find_surplus(*listed, {*keep, clock::wall()});
-    std::cout << render(surplus);
+    const backup::Surplus surplus = find_surplus(*listed, {*keep, clock::wall()}, warn);
+    std::cout << render_surplus(surplus);
     const std::size_t count = surplus.count();
     if (!arguments.yes) {
         std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes to delete")
                   << std::endl;
         return Exit::ok;
     }
-    if (auto gone = delete_surplus(**store, *listed, surplus); !gone)
+    if (auto gone = delete_surplus(**store, *listed, surplus, warn); !gone)
         return fail(Exit::failed, gone.error());
     std::cout << "deleted " << count << std::endl;
     return Exit::ok;

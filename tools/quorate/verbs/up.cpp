@@ -14,30 +14,30 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/machine/sockets.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/peer/signed_report.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/machine/desired.hpp"
-#include "adapters/places/machine/file_lock.hpp"
-#include "adapters/places/machine/record.hpp"
-#include "adapters/places/machine/sockets.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/machine/client_env.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/setup.hpp"
+#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/process/log_file.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_setup.hpp"
 #include "tools/quorate/checks.hpp"
-#include "tools/quorate/client_env.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/restore/beginning.hpp"
 #include "tools/quorate/restore/source.hpp"
-#include "tools/quorate/rollout/generations.hpp"
-#include "tools/quorate/setup.hpp"
-#include "tools/quorate/supervisor.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -65,34 +65,38 @@ struct UpArguments {
 
 struct Plan {
     machine::Layout layout;
-    Setup setup;
+    machine::Setup setup;
     Desired desired;
-    Assignments assigned_before = {};
-    BackupPlan backup = {};
+    machine::Assignments assigned_before = {};
+    machine::BackupPlan backup = {};
 };
 
 // The backup is kept apart from the other settings (backup_setup.hpp), so it leaves `choices`.
-Result<BackupPlan> settle_backup(const std::string& wanted, const machine::Layout& layout,
-                                 const std::optional<Setup>& before, agent::Choices& choices) {
+Result<machine::BackupPlan> settle_backup(const std::string& wanted, const machine::Layout& layout,
+                                          const std::optional<machine::Setup>& before,
+                                          agent::Choices& choices) {
     if (!wanted.empty()) choices.backup_store = wanted;
-    BackupChange change = backup_change_of(choices);
+    machine::BackupChange change = machine::backup_change_of(choices);
     change.tolerates_outage = true;
     for (std::string* setting :
          {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
           &choices.backup_drill, &choices.backup_encrypt_to})
         setting->clear();
-    return plan_backup(layout, change, before ? backup_change_of(before->choices) : BackupChange());
+    return plan_backup(
+        layout, change, warn,
+        before ? machine::backup_change_of(before->choices) : machine::BackupChange());
 }
 
 // Applies --unset and --set to the earlier assignments.
-Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all) {
+Result<machine::Assignments> assignments_of(const UpArguments& arguments,
+                                            machine::Assignments all) {
     for (const std::string& key : arguments.unset)
         if (all.erase(key) == 0)
             return refused(key.starts_with("backup_")
                                ? "use --set " + key + "=none instead"
                                : "\"" + key + "\" was not given with --set before",
                            "--unset");
-    const auto given = parse_assignments(arguments.set);
+    const auto given = machine::parse_assignments(arguments.set);
     if (!given) return refused(given.error().what, "--set");
     for (const auto& [key, value] : *given)
         all[key] = value;
@@ -100,7 +104,7 @@ Result<Assignments> assignments_of(const UpArguments& arguments, Assignments all
 }
 
 // They override quorate.yaml, which would be a surprise if they were invisible.
-void print_kept_settings(const UpArguments& arguments, const Assignments& assigned) {
+void print_kept_settings(const UpArguments& arguments, const machine::Assignments& assigned) {
     for (const auto& [key, value] : assigned) {
         const auto names_it = [start = key + "="](const auto& one) {
             return one.starts_with(start);
@@ -111,19 +115,21 @@ void print_kept_settings(const UpArguments& arguments, const Assignments& assign
     }
 }
 
-Result<agent::Choices> choices_of(const Assignments& assigned, const machine::Layout& layout) {
+Result<agent::Choices> choices_of(const machine::Assignments& assigned,
+                                  const machine::Layout& layout) {
     agent::Choices choices;
     if (auto read = agent::set_from_yaml(choices, layout.config()); !read)
         return tl::unexpected(read.error());
     for (const auto& [key, value] : assigned)
         if (auto done = agent::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
-    QUORATE_TRY(check_choices(choices));
+    QUORATE_TRY(machine::check_choices(choices));
     return choices;
 }
 
 // Peer URLs and certificates are part of the members' data, so they cannot change.
-Result<void> keep_what_stays(const UpArguments& arguments, const Setup& before, Setup& setup) {
+Result<void> keep_what_stays(const UpArguments& arguments, const machine::Setup& before,
+                             machine::Setup& setup) {
     if (arguments.port_base && *arguments.port_base != before.port_base)
         return refused("this cluster was created with --port-base " +
                            std::to_string(before.port_base) + "; use that value, or another --dir",
@@ -138,14 +144,14 @@ Result<void> keep_what_stays(const UpArguments& arguments, const Setup& before, 
 
 // When cluster/setup.json is lost, only the ports are known. Settings that were given with --set
 // are lost.
-Result<std::optional<Setup>> former_setup(const machine::Layout& layout) {
-    auto setup = read_setup(layout.setup());
+Result<std::optional<machine::Setup>> former_setup(const machine::Layout& layout) {
+    auto setup = machine::read_setup(layout.setup());
     if (!setup || *setup) return setup;
     const auto known = former_addresses(layout);
-    if (!known) return std::optional<Setup>();
+    if (!known) return std::optional<machine::Setup>();
     warn(layout.setup().string() + " is missing; using the cluster's previous ports, starting at " +
          std::to_string(known->port_base) + ", and the settings in quorate.yaml");
-    Setup found;
+    machine::Setup found;
     found.tls = known->tls;
     found.port_base = known->port_base;
     return std::optional(found);
@@ -173,7 +179,7 @@ Source source_of_from(const UpArguments& arguments, const machine::Layout& layou
     Source source = arguments.from;
     source.spool = layout.spool();
     source.asker = former_owner(layout);
-    source.moment = moment_of(arguments.moment).value_or(revisions::Moment{});
+    source.moment = moment_of(arguments.moment).value_or(backup::Moment{});
     for (source.workplace = layout.root(); !present(source.workplace);)
         source.workplace = source.workplace.parent_path();
     return source;
@@ -187,15 +193,16 @@ Result<void> check_empty_beginning(const UpArguments& arguments, const Plan& pla
                         check_volumes_are_empty(plan.layout).has_value();
     if (!plan.backup.settings.enabled || !is_new || arguments.begins_empty) return {};
     const ScopedVariables variables = with_variables_of(plan.backup);
-    return check_new_cluster_beside(store, "to restore it, add --from " + as_word(store) +
+    return agent::check_new_cluster_beside(store,
+                                           "to restore it, add --from " + as_word(store) +
                                                "; to begin empty beside it, add --begin-empty");
 }
 
 Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
     if (arguments.from.place.empty()) {
-        const Beginning beginning = beginning_in(plan.layout);
-        if (beginning == Beginning::none) return check_empty_beginning(arguments, plan);
-        if (beginning != Beginning::incomplete || arguments.begins_empty) return {};
+        const machine::Beginning beginning = beginning_in(plan.layout);
+        if (beginning == machine::Beginning::none) return check_empty_beginning(arguments, plan);
+        if (beginning != machine::Beginning::incomplete || arguments.begins_empty) return {};
         return refused(
             "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
             "--from, or begin without data with --begin-empty",
@@ -207,17 +214,18 @@ Result<void> check_beginning(const UpArguments& arguments, const Plan& plan) {
         return tl::unexpected(moment.error());
     Source source = source_of_from(arguments, plan.layout);
     source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
-    const auto size = check_source(source);
+    const auto size = check_source(source, warn);
     if (!size) return tl::unexpected(size.error());
     if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
     return check_volumes_are_empty(plan.layout);
 }
 
 // A rolling restart goes on after `up`, and would override a third value of what it changes.
-Result<void> check_beside_rollout(const Plan& plan, const Setup& before) {
+Result<void> check_beside_rollout(const Plan& plan, const machine::Setup& before) {
     const auto rollout = unfinished_rollout(plan.layout);
     if (!rollout || rollout->stage == OperationStage::reverting) return {};
-    const SetupChange change = read_generation(plan.layout, rollout->id).value_or(SetupChange());
+    const machine::SetupChange change =
+        read_generation(plan.layout, rollout->id).value_or(machine::SetupChange());
     const auto after = with_change(plan.setup, change);
     const auto in_the_way = [&](const std::string& what) {
         return refused("an unfinished operation changes this too (" + rollout->title +
@@ -266,7 +274,8 @@ Result<Plan> plan(const UpArguments& arguments) {
     if (!assigned) return tl::unexpected(assigned.error());
     auto choices = choices_of(*assigned, plan.layout);
     if (!choices) return tl::unexpected(choices.error());
-    QUORATE_TRY(check_quota_is_named_once(*parse_assignments(arguments.set), *choices));
+    QUORATE_TRY(
+        machine::check_quota_is_named_once(*machine::parse_assignments(arguments.set), *choices));
     plan.setup.choices = *choices;
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(*assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
@@ -288,7 +297,7 @@ Result<Plan> plan(const UpArguments& arguments) {
     std::string named = arguments.etcd;
     if (named.empty() && *before && std::filesystem::exists((*before)->etcd))
         named = (*before)->etcd.string();
-    auto etcd = find_etcd(named);
+    auto etcd = process::find_etcd(named);
     if (!etcd) return tl::unexpected(etcd.error());
     if (auto fine = try_arguments(*etcd, plan.setup.choices.etcd_arguments); !fine)
         return tl::unexpected(fine.error());
@@ -340,7 +349,7 @@ Result<void> settle(const Plan& plan) {
     if (auto sockets = machine::ensure_socket_directory(layout); !sockets) return sockets;
     if (auto pki = ensure_certificates(layout.pki()); !pki) return pki;
     if (auto saved = save_backup(layout, plan.backup); !saved) return saved;
-    if (auto written = write_setup(layout.setup(), plan.setup); !written) return written;
+    if (auto written = machine::write_setup(layout.setup(), plan.setup); !written) return written;
     if (auto written = machine::write_desired(layout.desired(), plan.desired); !written)
         return written;
     return write_client_env(layout, plan.setup, plan.desired.replicas);
@@ -357,14 +366,14 @@ void note_pid(const machine::FileLock& lock) {
 
 void supervise(const Plan& plan, const std::function<void(const std::string&)>& print_line,
                const std::function<void()>& started) {
-    Supervisor supervisor(plan.layout, plan.setup,
-                          {print_line,
-                           [&](std::uint32_t replicas) {
-                               const auto done =
-                                   write_client_env(plan.layout, plan.setup, replicas);
-                               if (!done) print_line(text_of(done.error()));
-                           },
-                           started});
+    machine::Supervisor supervisor(plan.layout, plan.setup,
+                                   {print_line,
+                                    [&](std::uint32_t replicas) {
+                                        const auto done =
+                                            write_client_env(plan.layout, plan.setup, replicas);
+                                        if (!done) print_line(text_of(done.error()));
+                                    },
+                                    started});
     supervisor.run();
 }
 
@@ -472,8 +481,8 @@ Result<void> make_cluster_folder(const machine::Layout& layout, std::function<vo
 // An etcd that has outlived the last `up` and its agents keeps serving, unless this `up` would
 // start it differently or replaces its data.
 Result<void> settle_leftovers(const UpArguments& arguments, const Plan& plan) {
-    const auto before = read_setup(plan.layout.setup()).value_or(std::nullopt);
-    const auto of_etcd = [](const Setup& setup) {
+    const auto before = machine::read_setup(plan.layout.setup()).value_or(std::nullopt);
+    const auto of_etcd = [](const machine::Setup& setup) {
         return std::tie(setup.etcd, setup.tls, setup.port_base, setup.choices.etcd_arguments,
                         setup.choices.snapshot_count, setup.choices.quota);
     };
@@ -497,13 +506,13 @@ Result<void> check_all_ports(const Plan& plan, PortClaims& claims) {
 
 // Without --from.
 Result<void> settle_earlier_beginning(const UpArguments& arguments, const machine::Layout& layout) {
-    const Beginning beginning = beginning_in(layout);
-    if (beginning == Beginning::none) return {};
-    if (beginning == Beginning::staged && !arguments.begins_empty) {
+    const machine::Beginning beginning = beginning_in(layout);
+    if (beginning == machine::Beginning::none) return {};
+    if (beginning == machine::Beginning::staged && !arguments.begins_empty) {
         std::cout << "going on with the snapshot of the earlier quorate up --from" << std::endl;
         return {};
     }
-    if (beginning == Beginning::needless)
+    if (beginning == machine::Beginning::needless)
         std::cout << "starting with the data that is on the volumes; what is left of an earlier "
                      "quorate up --from is deleted"
                   << std::endl;
@@ -541,7 +550,7 @@ Exit up(const UpArguments& arguments) {
     }
     if (auto saved = settle(*planned); !saved) return fail(Exit::failed, saved.error());
     if (!arguments.from.place.empty()) {
-        const auto name = stage_beginning(layout, source_of_from(arguments, layout));
+        const auto name = stage_beginning(layout, source_of_from(arguments, layout), warn);
         if (!name && was_empty && lacks_consent(name.error())) {
             // All in the directory is of this command, which is to change nothing.
             for (const std::string& made :
@@ -552,9 +561,10 @@ Exit up(const UpArguments& arguments) {
         }
         if (!name) {
             // A setting of this command, such as a small quota, may be the cause.
-            Setup setup = planned->setup;
+            machine::Setup setup = planned->setup;
             setup.assigned = planned->assigned_before;
-            if (auto put = write_setup(layout.setup(), setup); !put) warn(text_of(put.error()));
+            if (auto put = machine::write_setup(layout.setup(), setup); !put)
+                warn(text_of(put.error()));
             return unusable(name.error());
         }
         std::cout << "starting with the data from " << *name << std::endl;
@@ -570,7 +580,7 @@ Exit up(const UpArguments& arguments) {
     if (const auto rollout = unfinished_rollout(layout))
         std::cout << "an unfinished operation goes on: " << rollout->title
                   << "; to cancel it: quorate abort" << in_dir(layout) << std::endl;
-    block_signals();
+    machine::block_signals();
     return arguments.detach ? detached(*planned, *held) : attached(*planned);
 }
 

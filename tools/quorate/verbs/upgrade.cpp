@@ -1,10 +1,10 @@
 // quorate upgrade: asks the agents for a rolling restart with another etcd. Each agent decides
 // whether that etcd may start on its volume. If one refuses, all go back to their former etcd, so a
 // refusal costs only restarts.
-#include "adapters/places/machine/desired.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/cli/etcd_binary.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
@@ -26,8 +26,8 @@ struct UpgradeArguments {
 
 Result<RolloutRequest> plan_upgrade(const UpgradeArguments& arguments,
                                     const machine::Layout& layout) {
-    const EtcdBinary etcd = QUORATE_TRY(find_etcd(arguments.etcd));
-    const Setup setup = QUORATE_TRY(kept_setup(layout));
+    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(arguments.etcd));
+    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
     QUORATE_TRY(try_arguments(etcd, setup.choices.etcd_arguments));
     RolloutRequest request{new_operation_id(), "upgrade", {.etcd = etcd.path}};
     if (arguments.replica) {

@@ -1,0 +1,401 @@
+#include "adapters/backup/continuous_backup.hpp"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "adapters/backup/prune.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/clock/clock.hpp"
+
+namespace quorate::backup {
+namespace {
+
+constexpr Span one_read = seconds(3);  // with the time to write, a change is stored within 5 s
+// A watch that begins in the past gets its first changes within 100 ms.
+constexpr Span last_read = milliseconds(500);
+constexpr Span member_deadline = seconds(2);
+constexpr Span one_read_back = milliseconds(700);
+constexpr std::chrono::seconds usual_store_answer(1);  // a later one is not awaited
+constexpr std::chrono::milliseconds one_pause(500);
+constexpr std::uint64_t room_for_wal = 128 << 20;  // etcd allocates two files of 64 MB at a time
+
+bool is_other_cluster(const Origin& before, const Origin& now) {
+    return now.lineage != before.lineage || now.epoch != before.epoch ||
+           (before.etcd_cluster != ClusterId{} && now.etcd_cluster != before.etcd_cluster);
+}
+
+std::string chain_text(const TailWriter& tail, const char* before_revision) {
+    return tail.snapshot().name + before_revision + std::to_string(tail.reached().value) +
+           "; backing up all later changes";
+}
+
+}  // namespace
+
+ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool& spool,
+                                   Drill& drill, FollowReport& report,
+                                   const volatile std::sig_atomic_t& stop_requested)
+    : options_(std::move(options)),
+      spool_(spool),
+      drill_(drill),
+      report_(report),
+      stop_requested_(stop_requested),
+      former_(spool.noted()) {}
+
+void ContinuousBackup::back_up() {
+    BackupRunSettings settings = options_.rules;
+    if (former_ && !settings.snapshots_only) settings.spool_stored_until = former_->stored_until;
+    run_backup(settings, *this);
+}
+
+BackupEvent ContinuousBackup::observe() {
+    BackupRunFacts facts{.now = clock::since_boot(), .stop_requested = stop_requested_ != 0};
+    facts.drill_is_scheduled = drill_.is_scheduled();
+    if (!tail_) return {facts};
+    facts.snapshot_is_scheduled = clock::wall() >= report_.progress.next_snapshot;
+    facts.has_unwritten = tail_->has_unwritten();
+    facts.write_is_due = tail_->is_due();
+    facts.memory_is_full = tail_->is_full();
+    facts.lags_next_chain =
+        next_tail_ && tail_->reached() < next_tail_->snapshot().content.revision;
+    facts.read_until = tail_->read_until();
+    facts.written_until = tail_->written_until();
+    return {facts};
+}
+
+void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> rules) {
+    report_.progress.drilled_at = drill_.succeeded_at();
+    report_.progress.drill_trouble = drill_.trouble();
+    const bool is_away = state.retry.store.failures > 0 ||
+                         (state.has_unsent && state.store_task && store_task_end_.valid());
+    report_.progress.waiting_bytes = is_away ? spool_.size() : 0;
+    report_.publish(state, rules);
+}
+
+BackupEvent ContinuousBackup::run(BackupTask task) {
+    std::vector<BackupResult> results;
+    const Instant began = clock::since_boot();
+    if (const auto outcome = carry_out(task))
+        results.push_back({task, *outcome, clock::since_boot() - began});
+    if (store_task_end_.valid() &&
+        store_task_end_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+        results.push_back({store_task_, store_task_end_.get()()});
+    if (const auto outcome = drill_.ended()) results.push_back({BackupTask::drill, *outcome});
+    return {observe().facts, std::move(results)};
+}
+
+std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
+    switch (task) {
+        case BackupTask::pause:
+            if (store_task_end_.valid())
+                store_task_end_.wait_for(one_pause);
+            else
+                std::this_thread::sleep_for(one_pause);  // no event announces a recovery
+            return BackupOutcome::done;
+        case BackupTask::connect:
+            return connect();
+        case BackupTask::read_member:
+            return read_member();
+        case BackupTask::write_spool:
+            return write_spool();
+        case BackupTask::write_store:
+            return write_store();
+        case BackupTask::compare:
+            return compare();
+        case BackupTask::resume:
+            return resume();
+        case BackupTask::adopt:
+            follow(std::exchange(next_tail_, nullptr));
+            if (!options_.rules.snapshots_only)
+                spool_.note(tail_->position(report_.stored_until()));
+            return BackupOutcome::done;
+        case BackupTask::leave:
+            tail_.reset();
+            return BackupOutcome::done;
+        case BackupTask::send_spool:
+            return start(task, send_spool());
+        case BackupTask::look_up:
+            return start(task, look_up());
+        case BackupTask::take_snapshot:
+            return start(task, take_snapshot());
+        case BackupTask::read_back:
+            return start(task, read_back());
+        case BackupTask::check_chain:
+            return start(task, check_chain());
+        case BackupTask::prune:
+            return start(task, prune());
+        case BackupTask::find_drill:
+            return start(task, find_drill());
+        case BackupTask::note_drill:
+            return start(task, note_drill());
+        case BackupTask::drill:
+            drill_.begin(tail_->snapshot().name,
+                         room_for(2 * tail_->snapshot().db_size + room_for_wal));
+            return std::nullopt;
+    }
+    return BackupOutcome::failed;
+}
+
+std::nullopt_t ContinuousBackup::start(BackupTask task, Work work) {
+    store_task_ = task;
+    store_task_end_ = std::async(std::launch::async, std::move(work));
+    store_task_end_.wait_for(usual_store_answer);
+    return std::nullopt;
+}
+
+ContinuousBackup::Conclusion ContinuousBackup::failing(BackupTask task, Failure failure) {
+    return [this, task, cause = std::move(failure)] { return report_.failed(task, cause); };
+}
+
+// The workplace may be on etcd's disk, which a backup must never fill.
+Result<std::filesystem::path> ContinuousBackup::room_for(std::uint64_t bytes) const {
+    std::error_code error;
+    const std::filesystem::path temporary = std::filesystem::temp_directory_path(error);
+    const std::filesystem::path& own = options_.workplace;
+    const auto room = check_room(own, own == temporary ? bytes : bytes + room_for_wal);
+    if (room) return own;
+    if (!error && !on_one_mount(own, temporary) && check_room(temporary, bytes)) return temporary;
+    return tl::unexpected(room.error());
+}
+
+BackupOutcome ContinuousBackup::connect() {
+    auto member = options_.find_member();
+    if (member && member->origin.etcd_cluster == ClusterId{})
+        member = unavailable("does not answer", member->origin.member);
+    if (!member) return report_.failed(BackupTask::connect, member.error());
+    auto protection = protection_of(*member, options_.recipients);
+    if (!protection) return report_.failed(BackupTask::connect, protection.error());
+    source_ = {std::move(*member), std::move(*protection)};
+    return BackupOutcome::done;
+}
+
+BackupOutcome ContinuousBackup::read_member() {
+    etcd::Client& client = *source_.member.client;
+    Origin origin = source_.member.origin;
+    const auto fail_with = [&](const std::string& what) {
+        return report_.failed(BackupTask::read_member,
+                              {FailureKind::unavailable, what, origin.member});
+    };
+    if (is_other_cluster(tail_->snapshot().origin, origin)) return BackupOutcome::other_cluster;
+    const Span during = stop_requested_ != 0 ? last_read : one_read;
+    const Instant began = clock::since_boot();
+    auto answer = client.changes(tail_->reached(), during);
+    const Instant read_until = clock::wall();
+    const bool ended_early = clock::since_boot() + milliseconds(100) < began + during;
+
+    // Revisions alone prove nothing: a restored cluster may be at any.
+    const MemberStatus status = client.status(member_deadline);
+    if (status.answers) origin.etcd_cluster = status.cluster_id;
+    if (is_other_cluster(tail_->snapshot().origin, origin)) return BackupOutcome::other_cluster;
+    if (status.refuses_agents)
+        return fail_with(
+            "etcd's authentication refuses the backup; give the role root to the user that is "
+            "named "
+            "after the backup's certificate (docs/machine/access.md#users-of-etcd)");
+    auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+    if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
+        return BackupOutcome::compacted;
+    if (changes == nullptr) return fail_with("did not return the latest changes");
+    if (status.answers && status.revision < tail_->reached()) {
+        fail_with("is at an older revision than the backup");
+        return BackupOutcome::member_behind;
+    }
+    if (!tail_->take(client, std::move(*changes), read_until)) return BackupOutcome::rolled_back;
+    return confirm(status, ended_early && tail_->reached() < status.revision);
+}
+
+// Whether the chain holds all that the cluster held at the end of the last read.
+BackupOutcome ContinuousBackup::confirm(const MemberStatus& status, bool was_cut_short) {
+    const std::string& name = source_.member.origin.member;
+    Result<bool> same = unavailable("has no quorum, so it may lack changes", name);
+    if (status.serves) same = tail_->has_users_of(*source_.member.client);
+    if (same && !*same) return BackupOutcome::users_changed;
+    if (same && was_cut_short) same = unavailable("has more changes than were read so far", name);
+    if (same) return BackupOutcome::done;
+    report_.failed(BackupTask::read_member, same.error());
+    return BackupOutcome::unconfirmed;
+}
+
+BackupOutcome ContinuousBackup::write_spool() {
+    const auto files = spool_.open();
+    if (!files || !tail_->write(**files)) return BackupOutcome::failed;  // the store is tried next
+    spool_.note(tail_->position(report_.stored_until()));
+    return BackupOutcome::done;
+}
+
+BackupOutcome ContinuousBackup::write_store() {
+    const auto size = tail_->write(*store_);
+    if (!size) return report_.failed(BackupTask::write_store, size.error());
+    report_.progress.stored_bytes += *size;
+    stored_ = tail_->written();
+    spool_.note(tail_->position(report_.stored_until()));
+    return BackupOutcome::done;
+}
+
+BackupOutcome ContinuousBackup::compare() {
+    const auto equal = tail_->prove(*source_.member.client);
+    if (!equal) {
+        report_.warn(text_of(equal.error()));
+        return BackupOutcome::hash_differs;
+    }
+    if (!*equal) return BackupOutcome::unfinished;
+    report_.progress.proven_until = report_.stored_until();
+    return BackupOutcome::done;
+}
+
+BackupOutcome ContinuousBackup::resume() {
+    if (!can_continue(former_->snapshot, source_.member.origin, source_.protection))
+        return BackupOutcome::other_cluster;
+    return follow(std::make_shared<TailWriter>(TailWriter::go_on(*former_, source_.protection)));
+}
+
+BackupOutcome ContinuousBackup::follow(Tail tail) {
+    tail_ = std::move(tail);
+    stored_ = tail_->written();
+    const Manifest& snapshot = tail_->snapshot();
+    FollowProgress& progress = report_.progress;
+    progress.snapshot = snapshot.name;
+    progress.snapshot_at = snapshot.taken_at;
+    progress.snapshot_bytes = snapshot.size;
+    if (snapshot.proof) progress.proven_until = snapshot.taken_at;
+    // A time that was missed is due at once, and a wrong date does not put the next one off.
+    progress.next_snapshot =
+        next_time(options_.schedule, std::min(snapshot.taken_at, clock::wall())) +
+        delay_of(options_.schedule, snapshot.origin.lineage);
+    return BackupOutcome::done;
+}
+
+ContinuousBackup::Work ContinuousBackup::send_spool() {
+    const Revision written = tail_ ? tail_->written() : Revision{};
+    return [this, tail = tail_, written]() -> Conclusion {
+        if (!store_) {
+            auto opened = store::open_store(options_.store);
+            if (!opened) return failing(BackupTask::send_spool, opened.error());
+            store_ = std::move(*opened);
+        }
+        const auto sent = spool_.send(*store_, tail ? tail->snapshot().name : "");
+        if (!sent) return failing(BackupTask::send_spool, sent.error());
+        return [this, tail, written, sent] {
+            for (const Failure& left : sent->left)
+                report_.warn_once(left);
+            report_.progress.stored_bytes += sent->size;
+            if (tail == tail_) stored_ = written;
+            return sent->lacks_snapshot ? BackupOutcome::snapshot_gone
+                   : sent->has_hole     ? BackupOutcome::damaged
+                                        : BackupOutcome::done;
+        };
+    };
+}
+
+// A snapshot of a large database takes long, so a restart or a new leader goes on without one.
+ContinuousBackup::Work ContinuousBackup::look_up() {
+    return [this, source = source_]() -> Conclusion {
+        const Conclusion none = [] { return BackupOutcome::no_chain; };
+        auto listed = list_snapshots(*store_);
+        // If the store refuses everything, the snapshot says so.
+        if (!listed && listed.error().kind == FailureKind::refused) return none;
+        if (!listed) return failing(BackupTask::look_up, listed.error());
+        std::erase_if(listed->snapshots, [&](const Manifest& one) {
+            return !can_continue(one, source.member.origin, source.protection);
+        });
+        const auto newest = find_point(*store_, *listed, {}, {});
+        if (!newest || !newest->note.empty()) return none;
+        auto found = options_.rules.snapshots_only
+                         ? TailWriter({newest->snapshot, {}}, source.protection)
+                         : TailWriter::go_on(*store_, *newest, source.protection);
+        if (!found) {
+            report_.warn(text_of(found.error()));
+            return found.error().kind == FailureKind::refused
+                       ? none
+                       : failing(BackupTask::look_up, found.error());
+        }
+        return [this, newest, tail = std::make_shared<TailWriter>(std::move(*found))] {
+            if (!options_.rules.snapshots_only)
+                report_.print(chain_text(*tail, ": continuing from revision "));
+            if (tail_ && tail_->join(*newest)) return BackupOutcome::same_chain;
+            next_tail_ = tail;
+            return BackupOutcome::done;
+        };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::take_snapshot() {
+    return [this, source = source_]() -> Conclusion {
+        etcd::Client& client = *source.member.client;
+        const auto workplace = room_for(client.status(member_deadline).db_size.value);
+        if (!workplace) return failing(BackupTask::take_snapshot, workplace.error());
+        auto taken = backup::take_snapshot(client, source.member.origin, *store_, *workplace,
+                                           source.protection);
+        if (!taken) return failing(BackupTask::take_snapshot, taken.error());
+        auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
+        return [this, tail] {
+            if (options_.rules.snapshots_only)
+                report_.print(tail->snapshot().name + ": revision " +
+                              std::to_string(tail->reached().value));
+            else
+                report_.print(chain_text(*tail, ": revision "));
+            report_.progress.stored_bytes += tail->snapshot().size;
+            next_tail_ = tail;
+            return BackupOutcome::done;
+        };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::read_back() {
+    return [this, tail = tail_]() -> Conclusion {
+        const auto workplace = room_for(tail->snapshot().db_size);
+        if (!workplace) return failing(BackupTask::read_back, workplace.error());
+        const auto ended = tail->read_back(*store_, *workplace, one_read_back);
+        if (!ended && ended.error().kind != FailureKind::refused)
+            return failing(BackupTask::read_back, ended.error());
+        return [this, ended] {
+            if (ended) return *ended ? BackupOutcome::done : BackupOutcome::unfinished;
+            report_.warn(text_of(ended.error()));
+            return BackupOutcome::damaged;
+        };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::check_chain() {
+    return [this, tail = tail_, until = stored_]() -> Conclusion {
+        const auto whole = tail->is_whole(*store_, until);
+        if (!whole) return failing(BackupTask::check_chain, whole.error());
+        return [whole] { return *whole ? BackupOutcome::done : BackupOutcome::damaged; };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::prune() {
+    return [this, tail = tail_]() -> Conclusion {
+        const auto pruned = tidy_after(tail->snapshot(), *store_, options_.keep,
+                                       [this](const std::string& line) { report_.warn(line); });
+        if (!pruned) return failing(BackupTask::prune, pruned.error());
+        return [] { return BackupOutcome::done; };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::find_drill() {
+    return [this, tail = tail_]() -> Conclusion {
+        const auto last = last_drill_in(*store_, tail->snapshot().origin.lineage);
+        if (!last) return failing(BackupTask::find_drill, last.error());
+        return [this, last] {
+            drill_.succeeded_earlier(*last);
+            return BackupOutcome::done;
+        };
+    };
+}
+
+ContinuousBackup::Work ContinuousBackup::note_drill() {
+    return [this, snapshot = drill_.snapshot(), at = drill_.succeeded_at(),
+            how = drill_.summary()]() -> Conclusion {
+        const auto noted = backup::note_drill(*store_, snapshot, at, how);
+        return [this, noted] {
+            if (noted) return BackupOutcome::done;
+            report_.warn("the drill restored the backup, but the result cannot be saved: " +
+                         text_of(noted.error()));
+            return BackupOutcome::failed;
+        };
+    };
+}
+
+}  // namespace quorate::backup

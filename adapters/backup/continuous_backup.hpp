@@ -1,0 +1,101 @@
+// Carries out the tasks of a backup (core/model/backup_run.hpp) on a real member, spool and store.
+// It decides nothing: the rules of core/lifecycles/backup_run.cpp say which task comes next.
+#pragma once
+
+#include <csignal>
+#include <filesystem>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/backup/drill.hpp"
+#include "adapters/backup/follow_report.hpp"
+#include "adapters/backup/member.hpp"
+#include "adapters/backup/retention.hpp"
+#include "adapters/backup/schedule.hpp"
+#include "adapters/backup/spool.hpp"
+#include "adapters/backup/tail_writer.hpp"
+#include "core/engine/backup_run.hpp"
+
+namespace quorate::backup {
+
+struct ContinuousBackupOptions {
+    std::string store;
+    std::function<Result<ServingMember>()> find_member;
+    std::vector<std::string> recipients;  // the values of --encrypt-to
+    Schedule schedule;
+    std::optional<Retention> keep;
+    std::filesystem::path workplace;  // for copies of the database; without room there, $TMPDIR
+    BackupRunSettings rules;
+};
+
+class ContinuousBackup final : public BackupPorts {
+  public:
+    // The references outlive this object. A signal handler may set `stop_requested`.
+    ContinuousBackup(ContinuousBackupOptions options, const Spool& spool, Drill& drill,
+                     FollowReport& report, const volatile std::sig_atomic_t& stop_requested);
+
+    // Returns after a request to stop.
+    void back_up();
+
+  private:
+    using Tail = std::shared_ptr<TailWriter>;
+    // A task of the store runs on a thread of its own, and uses no member of this class but
+    // `options_`, `spool_` and `store_`. It returns what the main thread is to do at its end.
+    using Conclusion = std::function<BackupOutcome()>;
+    using Work = std::function<Conclusion()>;
+
+    struct Source {
+        ServingMember member;
+        Protection protection;
+    };
+
+    BackupEvent observe() override;
+    void decided(const BackupRun& state, std::span<const RuleId> rules) override;
+    BackupEvent run(BackupTask task) override;
+
+    // nullopt: the task reports later.
+    std::optional<BackupOutcome> carry_out(BackupTask task);
+    std::nullopt_t start(BackupTask task, Work work);
+    Conclusion failing(BackupTask task, Failure failure);
+    Result<std::filesystem::path> room_for(std::uint64_t bytes) const;
+
+    BackupOutcome connect();
+    BackupOutcome read_member();
+    BackupOutcome confirm(const MemberStatus& status, bool was_cut_short);
+    BackupOutcome write_spool();
+    BackupOutcome write_store();
+    BackupOutcome compare();
+    BackupOutcome resume();
+    BackupOutcome follow(Tail tail);
+
+    Work send_spool();
+    Work look_up();
+    Work take_snapshot();
+    Work read_back();
+    Work check_chain();
+    Work prune();
+    Work find_drill();
+    Work note_drill();
+
+    const ContinuousBackupOptions options_;
+    const Spool& spool_;
+    Drill& drill_;
+    FollowReport& report_;
+    const volatile std::sig_atomic_t& stop_requested_;
+    const std::optional<Position> former_;  // where the run before this one ended
+
+    std::unique_ptr<store::ObjectStore> store_;  // the first send_spool that succeeds has opened it
+    Source source_;
+    Tail tail_;        // null: no chain is followed
+    Tail next_tail_;   // that waits to be adopted
+    Revision stored_;  // the store has taken the changes of `tail_` up to here
+
+    BackupTask store_task_ = BackupTask::send_spool;
+    std::future<Conclusion> store_task_end_;  // is the last member, because it waits for its thread
+};
+
+}  // namespace quorate::backup

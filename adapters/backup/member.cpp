@@ -1,0 +1,81 @@
+#include "adapters/backup/member.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/url.hpp"
+#include "adapters/pki/pki.hpp"
+#include "core/rules/etcd_versions.hpp"
+
+namespace quorate::backup {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr Span member_patience = seconds(30);
+
+Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
+    if (present(keys / "client.crt")) return keys;
+    if (auto made = make_directory(scratch); !made) return tl::unexpected(made.error());
+    for (const char* file : {"ca.crt", "ca.key"}) {
+        const auto text = read_file(keys / file);
+        if (!text) return tl::unexpected(text.error());
+        if (!*text) return refused("has neither client.crt nor " + std::string(file), keys);
+        if (auto copied = replace_file(scratch / file, **text); !copied)
+            return tl::unexpected(copied.error());
+    }
+    if (auto made = pki::ensure_etcd_certificates(scratch, {"quorate-snapshot"}); !made)
+        return tl::unexpected(made.error());
+    return scratch;
+}
+
+// The name that the cluster knows this member by; its id when it has none.
+std::string name_of(etcd::Client& client, MemberId id) {
+    const auto answer = client.members(Freshness::linearizable, member_patience);
+    if (const auto* list = std::get_if<MemberList>(&answer))
+        for (const ListedMember& member : list->members)
+            if (member.id == id && !member.name.empty()) return member.name;
+    return hex(id);
+}
+
+}  // namespace
+
+BackupOwner backup_owner(const ServingMember& member) {
+    const auto protection = protection_of(member, {});
+    return owner_of(member.origin, protection ? protection->signing_key.public_key : "");
+}
+
+Result<Protection> protection_of(const ServingMember& member, std::vector<std::string> recipients) {
+    Protection protection;
+    protection.may_be_plain = std::erase(recipients, "none") > 0;
+    protection.recipients = std::move(recipients);
+    if (member.signing_key.empty()) return protection;
+    auto key = pki::read_signing_key(member.signing_key);
+    if (!key) return tl::unexpected(key.error());
+    protection.signing_key = std::move(*key);
+    return protection;
+}
+
+Result<ServingMember> member_at(const std::string& url, const fs::path& keys,
+                                const fs::path& scratch) {
+    if (has_user_part(url))
+        return refused("contains a user name, which etcd does not take from a URL; remove it",
+                       without_secrets(url));
+    std::optional<etcd::Tls> tls;
+    if (url.starts_with("https://")) {
+        const auto own = keys_of_client(keys, scratch);
+        if (!own) return tl::unexpected(own.error());
+        tls = etcd::Tls{*own / "ca.crt", *own / "client.crt", *own / "client.key"};
+    }
+    auto client = etcd::Client::create({url, ""}, tls);
+    if (!client) return tl::unexpected(client.error());
+    const MemberStatus status = (*client)->status(member_patience);
+    if (!status.answers) return unavailable("does not answer", url);
+    return ServingMember{
+        {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
+         name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},
+        std::move(*client),
+        {},
+        keys.empty() ? keys : keys / pki::signing_key_file,
+        etcd::ClientPort{url, tls}};
+}
+
+}  // namespace quorate::backup

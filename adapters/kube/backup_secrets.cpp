@@ -1,0 +1,65 @@
+#include "adapters/kube/backup_secrets.hpp"
+
+#include "adapters/base/base64.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/pki/signing_key.hpp"
+
+namespace quorate::kube {
+namespace {
+
+std::map<std::string, std::string> decoded_data(const Json& secret) {
+    std::map<std::string, std::string> all;
+    const Json& data = field(secret, "/data");
+    if (!data.is_object()) return all;
+    for (const auto& [key, value] : data.items())
+        // The keys become names of files.
+        if (value.is_string() && key.find('/') == std::string::npos && !key.starts_with(".."))
+            all[key] = from_base64(value.get<std::string>()).value_or("");
+    return all;
+}
+
+}  // namespace
+
+Result<void> ensure_backup_key(const Client& client, const Names& names,
+                               const std::filesystem::path& file, Span deadline) {
+    const Resource resource{"v1", "secrets", names.space, names.statefulset + "-backup-key"};
+    // A file that is damaged is replaced like a missing one.
+    const pki::SigningKey own = pki::read_signing_key(file).value_or(pki::SigningKey());
+    auto answer = client.get(resource, Read::quorum, deadline);
+    if (answer && answer->status == 404) {
+        const auto key = own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own);
+        if (!key) return tl::unexpected(key.error());
+        const Json secret = {{"apiVersion", "v1"},
+                             {"kind", "Secret"},
+                             {"type", "Opaque"},
+                             {"metadata",
+                              {{"name", resource.name},
+                               {"namespace", resource.space},
+                               {"labels", labels_of(names)}}},
+                             {"data", {{pki::signing_key_file, to_base64(key->pem)}}}};
+        answer = client.create(resource, secret, deadline);
+        if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
+    }
+    if ((!answer || !answer->ok()) && !own.pem.empty()) return {};
+    if (!answer) return tl::unexpected(answer.error());
+    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    const auto shared = pki::parse_signing_key(decoded_data(answer->body)[pki::signing_key_file],
+                                               to_text(resource));
+    if (!shared) return tl::unexpected(shared.error());
+    return shared->pem == own.pem ? Result<void>() : replace_file(file, shared->pem);
+}
+
+Result<std::map<std::string, std::string>> read_secret(const Client& client, const Names& names,
+                                                       const std::string& name, Span deadline) {
+    const Resource resource{"v1", "secrets", names.space, name};
+    const auto answer = client.get(resource, Read::quorum, deadline);
+    if (!answer) return tl::unexpected(answer.error());
+    if (answer->status == 404)
+        return refused("does not exist; create it, or correct quorate.backup.credentials",
+                       to_text(resource));
+    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    return decoded_data(answer->body);
+}
+
+}  // namespace quorate::kube

@@ -1,0 +1,26 @@
+// The Secrets that a backup needs. Agents read them through the API instead of mounting them:
+// naming a Secret then restarts no pod, and a missing one stops the backup and not etcd.
+//
+//     secrets NAME-backup-key    data."backup-signing.key": the same for all replicas
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "adapters/kube/client.hpp"
+#include "adapters/kube/store.hpp"
+
+namespace quorate::kube {
+
+// Makes `file` hold the key of the Secret. The first agent creates the Secret, with the key of
+// `file` if there is one, so a deleted Secret comes back. Without an answer of the API server, an
+// existing file is enough.
+Result<void> ensure_backup_key(const Client& client, const Names& names,
+                               const std::filesystem::path& file, Span deadline);
+
+// The decoded data of a Secret in the namespace. Refused: there is none.
+Result<std::map<std::string, std::string>> read_secret(const Client& client, const Names& names,
+                                                       const std::string& name, Span deadline);
+
+}  // namespace quorate::kube

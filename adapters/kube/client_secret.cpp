@@ -1,0 +1,75 @@
+#include "adapters/kube/client_secret.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "adapters/base/base64.hpp"
+#include "adapters/base/json_field.hpp"
+#include "adapters/pki/credentials.hpp"
+
+namespace quorate::kube {
+namespace {
+
+constexpr const char* ca_revision = "/metadata/annotations/quorate~1ca-revision";
+
+pki::Credentials credentials_in(const Json& secret) {
+    const auto text = [&](const char* path) {
+        return from_base64(text_field(secret, path)).value_or("");
+    };
+    return {text("/data/ca.crt"), text("/data/tls.crt"), text("/data/tls.key")};
+}
+
+// While the CA is being replaced, an agent that is a step behind must not undo that step.
+bool is_ahead_of(const Json& secret, const pki::Ca& ca) {
+    const auto theirs = pki::fingerprints_in(credentials_in(secret).cas);
+    const auto ours = pki::fingerprints_in(ca.certificates);
+    return std::ranges::find_first_of(theirs, ours) != theirs.end() &&
+           std::strtoull(text_field(secret, ca_revision).c_str(), nullptr, 10) > ca.revision;
+}
+
+Json empty_client_secret(const Names& names, const Resource& resource) {
+    return {
+        {"apiVersion", "v1"},
+        {"kind", "Secret"},
+        {"type", "kubernetes.io/tls"},
+        {"metadata",
+         {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels_of(names)}}}};
+}
+
+}  // namespace
+
+Resource client_secret_of(const Names& names, const std::string& name) {
+    return {"v1", "secrets", names.space, names.statefulset + "-client-" + name};
+}
+
+Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
+                                  const pki::Ca& ca, Instant now, Span deadline,
+                                  const std::string& common_name) {
+    const Resource resource = client_secret_of(names, name);
+    const auto found = client.get(resource, Read::quorum, deadline);
+    if (!found) return tl::unexpected(found.error());
+    if (!found->ok() && found->status != 404) return tl::unexpected(failure_of(*found, resource));
+    Json secret = found->ok() ? found->body : empty_client_secret(names, resource);
+    if (text_field(secret, "/metadata/labels/app.kubernetes.io~1managed-by") != "quorate" ||
+        text_field(secret, "/metadata/labels/app.kubernetes.io~1instance") != names.statefulset)
+        return refused(
+            "was not created by these agents; delete it, or rename the client in quorate.clients",
+            to_text(resource));
+    if (is_ahead_of(secret, ca)) return {};
+
+    const pki::Credentials held = credentials_in(secret);
+    const auto wanted = pki::renewed(held, common_name.empty() ? name : common_name, ca, now);
+    if (!wanted) return tl::unexpected(wanted.error());
+    if (*wanted == held) return {};
+    secret[Json::json_pointer(ca_revision)] = std::to_string(ca.revision);
+    secret["data"]["ca.crt"] = to_base64(wanted->cas);
+    secret["data"]["tls.crt"] = to_base64(wanted->certificate);
+    secret["data"]["tls.key"] = to_base64(wanted->key);
+    const auto written = found->ok() ? client.replace(resource, secret, deadline)
+                                     : client.create(resource, secret, deadline);
+    if (!written) return tl::unexpected(written.error());
+    if (written->ok() || written->status == 409) return {};  // 409: another agent was first
+    return tl::unexpected(failure_of(*written, resource));
+}
+
+}  // namespace quorate::kube

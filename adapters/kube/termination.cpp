@@ -1,0 +1,72 @@
+#include "adapters/kube/termination.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/base/json_field.hpp"
+#include "adapters/clock/clock.hpp"
+
+namespace quorate::kube {
+namespace {
+
+constexpr Span termination_call_deadline = seconds(2);
+
+}  // namespace
+
+Termination::Termination(std::shared_ptr<const Client> client, Names names, Ordinal self,
+                         Span patience)
+    : client_(std::move(client)), names_(std::move(names)), self_(self), patience_(patience) {}
+
+Result<StopTerms> Termination::terms() {
+    const Resource resource = statefulset_of(names_);
+    const auto answer = client_->get(resource, Read::quorum, termination_call_deadline);
+    if (!answer) return tl::unexpected(answer.error());
+    if (answer->status == 401 || answer->status == 403)
+        return without_rights(failure_of(*answer, resource));
+    if (!answer->ok() && answer->status != 404)
+        return tl::unexpected(failure_of(*answer, resource));
+    answered_at_ = clock::since_boot();
+    if (namespace_is_being_deleted()) return StopTerms{StopTiming::at_once, std::nullopt};
+    if (answer->status == 404) return StopTerms{StopTiming::now, std::nullopt};
+
+    const Json& statefulset = answer->body;
+    const Desired desired = QUORATE_TRY(desired_in(statefulset, names_));
+    const bool comes_back = field(statefulset, "/metadata/deletionTimestamp").is_null() &&
+                            self_.value < desired.replicas;
+    const bool waits = comes_back && !blocks_missing_pod(statefulset, desired);
+    return StopTerms{waits ? StopTiming::when_quorum_allows : StopTiming::now, desired};
+}
+
+// `helm uninstall` and the deletion of a namespace take the Role and the account away. An API
+// server that has just started refuses too, so a pod that already waits does not give up at once.
+Result<StopTerms> Termination::without_rights(Failure refusal) {
+    if (answered_at_ && clock::since_boot() < *answered_at_ + patience_)
+        return tl::unexpected(std::move(refusal));
+    return StopTerms{StopTiming::at_once, std::nullopt};
+}
+
+// Kubernetes 1.33 deletes the pods of a namespace before its other objects, so the StatefulSet
+// shows nothing. But the API server refuses every creation with this cause, before it validates
+// the object. An object without a name is invalid, so nothing is ever created.
+bool Termination::namespace_is_being_deleted() const {
+    const auto answer =
+        client_->create({"v1", "configmaps", names_.space, ""},
+                        {{"apiVersion", "v1"}, {"kind", "ConfigMap"}}, termination_call_deadline);
+    return answer &&
+           std::ranges::any_of(field(answer->body, "/details/causes"), [](const Json& cause) {
+               return text_field(cause, "/reason") == "NamespaceTerminating";
+           });
+}
+
+// With OrderedReady the controller creates no pod while one with a lower ordinal terminates. To
+// wait for that pod would never end.
+bool Termination::blocks_missing_pod(const Json& statefulset, const Desired& desired) {
+    const bool may_block = desired.policy == PodManagement::ordered &&
+                           self_.value + 1 < desired.replicas &&
+                           number_field(statefulset, "/status/replicas") < desired.replicas;
+    const Instant now = clock::since_boot();
+    pod_missing_since_ = may_block ? std::optional(pod_missing_since_.value_or(now)) : std::nullopt;
+    return may_block && now >= *pod_missing_since_ + patience_;
+}
+
+}  // namespace quorate::kube

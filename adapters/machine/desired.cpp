@@ -1,0 +1,48 @@
+#include "adapters/machine/desired.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_reader.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate::machine {
+namespace {
+
+// A person wrote the file. `quorate scale` would have to guess the other field.
+auto wrong(const std::string& what, const std::filesystem::path& path) {
+    return refused(
+        what + R"(; specify the desired state, such as {"policy":"parallel","replicas":3})", path);
+}
+
+}  // namespace
+
+Result<std::optional<Desired>> read_desired(const std::filesystem::path& path) {
+    auto content = read_file(path);
+    if (!content) return tl::unexpected(content.error());
+    if (!*content) return std::optional<Desired>();
+    const auto json = parse_json(**content);
+    const auto& replicas = json.is_object() ? json.value("replicas", nlohmann::json()) : json;
+    const auto policy = json.is_object() ? json.value("policy", nlohmann::json()) : json;
+    if (!replicas.is_number_unsigned() || replicas.get<std::uint64_t>() > limits::replicas_max)
+        return wrong(
+            "field replicas is not a number from 0 to " + std::to_string(limits::replicas_max),
+            path);
+    if (policy != "ordered" && policy != "parallel")
+        return wrong("field policy is neither \"ordered\" nor \"parallel\"", path);
+    return std::optional<Desired>(
+        Desired{replicas.get<std::uint32_t>(),
+                policy == "ordered" ? PodManagement::ordered : PodManagement::parallel});
+}
+
+Result<void> write_desired(const std::filesystem::path& path, const Desired& desired) {
+    const nlohmann::json json = {
+        {"replicas", desired.replicas},
+        {"policy", desired.policy == PodManagement::ordered ? "ordered" : "parallel"}};
+    auto lock = FileLock::wait(path.string() + ".lock");
+    if (!lock) return tl::unexpected(lock.error());
+    return replace_file(path, json.dump() + "\n");
+}
+
+}  // namespace quorate::machine

@@ -1,0 +1,17 @@
+#include "adapters/machine/layout.hpp"
+
+namespace quorate::machine {
+
+bool Layout::sockets_fit() const {
+    return running(Ordinal{0}, "agent", ".sock").string().size() <= socket_path_max;
+}
+
+std::filesystem::path Layout::socket(Ordinal ordinal, const char* program) const {
+    const std::filesystem::path inside = running(ordinal, program, ".sock");
+    if (sockets_fit()) return inside;
+    std::error_code none;
+    const std::filesystem::path outside = std::filesystem::read_symlink(sockets(), none);
+    return outside.empty() ? inside : outside / inside.filename();
+}
+
+}  // namespace quorate::machine

@@ -1,0 +1,138 @@
+#include "adapters/migration/state.hpp"
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "adapters/status/json_codec.hpp"
+
+namespace quorate::agent {
+
+template <>
+struct JsonCodec<RuleId> {
+    static nlohmann::json write(RuleId rule) { return static_cast<std::uint16_t>(rule); }
+    static void read(const nlohmann::json& json, RuleId& rule) {
+        rule = static_cast<RuleId>(decoded<std::uint16_t>(json));
+    }
+};
+
+template <>
+struct JsonFields<migration::MigrationEntry> {
+    static void of(auto& field, auto& x) {
+        field("at_us", x.at);
+        field("outcome", x.record.ended.outcome);
+        field("revision", x.record.ended.revision);
+        field("took_us", x.record.ended.took.us);
+        field("stop_requested", x.record.ended.stop_requested);
+        field("unattended", x.record.ended.is_unattended);
+        field("detail", x.detail);
+        field("rules", x.record.rules);
+    }
+};
+
+template <>
+struct JsonFields<migration::MigrationRun> {
+    static void of(auto& field, auto& x) {
+        field("request", x.request);
+        field("began_in", x.began_in);
+        field("aborts", x.aborts);
+        field("entries", x.entries);
+    }
+};
+
+template <>
+struct JsonFields<migration::MigrationState> {
+    static void of(auto& field, auto& x) {
+        field("source", x.source.place);
+        field("keys", x.source.keys);
+        field("password_file", x.source.password_file);
+        field("give_up", x.source.give_up);
+        field("token", x.token);
+        field("phase", x.phase);
+        field("revision", x.revision);
+        field("runs", x.runs);
+        field("then", x.then);
+        field("ended_request", x.result.request);
+        field("exit", x.result.exit);
+        field("message", x.result.message);
+        field("earlier_operation", x.earlier_operation);
+    }
+};
+
+template <>
+struct JsonFields<migration::MigrationRequest> {
+    static void of(auto& field, auto& x) {
+        field("id", x.id);
+        field("token", x.token);
+        field("aborts", x.aborts);
+        field("then", x.then);
+        field("give_up", x.give_up);
+        field("timeout_us", x.timeout.us);
+        field("directory", x.directory);
+        field("environment", x.environment);
+    }
+};
+
+}  // namespace quorate::agent
+
+namespace quorate::migration {
+namespace {
+
+// A field that cannot be read gets its default. For the field `needed` that would be wrong, such as
+// the phase in which nothing has changed.
+template <class T>
+Result<std::optional<T>> read_migration_file(const std::filesystem::path& file,
+                                             const char* needed) {
+    constexpr std::uint64_t size_max = 32 << 20;
+    const auto text = QUORATE_TRY(read_file(file, size_max));
+    if (!text) return std::optional<T>();
+    const nlohmann::json json = json_in(*text);
+    T value = agent::decoded<T>(json);
+    if (json.contains(needed) && json.at(needed) == agent::encoded(value).at(needed))
+        return std::optional(std::move(value));
+    return refused(
+        "is damaged; delete it, and if the old store refuses writes, run: quorate migrate abort "
+        "SOURCE",
+        file);
+}
+
+Result<machine::FileLock> lock_request(const MigrationFiles& files) {
+    return machine::FileLock::wait(files.folder() / "migration-request.lock");
+}
+
+}  // namespace
+
+Result<std::optional<MigrationState>> MigrationFiles::read_state() const {
+    return read_migration_file<MigrationState>(state(), "phase");
+}
+
+Result<void> MigrationFiles::write_state(const MigrationState& now) const {
+    return replace_file(state(), json_line(agent::encoded(now)) + "\n");
+}
+
+Result<std::optional<MigrationRequest>> MigrationFiles::read_request() const {
+    return read_migration_file<MigrationRequest>(request(), "aborts");
+}
+
+Result<void> MigrationFiles::submit(const MigrationRequest& asked) const {
+    const auto lock = QUORATE_TRY(lock_request(*this));
+    return replace_file(request(), json_line(agent::encoded(asked)) + "\n");
+}
+
+Result<void> MigrationFiles::retire(OperationId id) const {
+    const auto lock = QUORATE_TRY(lock_request(*this));
+    if (const auto now = read_request(); now && (!*now || (*now)->id != id)) return {};
+    QUORATE_TRY(remove_tree(request()));
+    return sync(folder_);
+}
+
+bool may_be_closed(const MigrationState& state) {
+    return state.phase == MigrationPhase::closing || state.phase == MigrationPhase::switching ||
+           state.phase == MigrationPhase::reverting;
+}
+
+bool is_under_way(const MigrationState& state) {
+    return state.phase == MigrationPhase::copying || state.phase == MigrationPhase::following ||
+           may_be_closed(state);
+}
+
+}  // namespace quorate::migration

@@ -1,0 +1,69 @@
+// The backup of a cluster on one machine, as `quorate up` and `quorate backup` change it. Its
+// settings and credentials lie in D/backup, apart from the files of one `up`, so they outlast a
+// restart, a restore and the loss of D/cluster.
+//
+//     const auto plan = plan_backup(layout, {.enabled = true, .store = "s3://backups/a"}, warn);
+//     if (plan) return save_backup(layout, *plan);
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/base/environment.hpp"
+#include "adapters/base/result.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/config/backup_settings.hpp"
+#include "adapters/config/settings.hpp"
+#include "adapters/machine/layout.hpp"
+
+namespace quorate::machine {
+
+std::filesystem::path backup_settings_file(const Layout& layout);
+std::filesystem::path backup_credentials_directory(const Layout& layout);
+
+// What a person asked for. Whatever is empty stays as it was; the word "none" clears it.
+struct BackupChange {
+    std::optional<bool> enabled = {};
+    std::string store = {};
+    std::optional<bool> continuous = {};
+    std::string schedule = {};
+    std::string keep = {};
+    std::string drill = {};
+    std::vector<std::string> encrypt_to = {};
+    // A store that is already in use may be away: that must not keep the cluster from starting.
+    bool tolerates_outage = false;
+};
+
+// The change that the settings backup_* ask for.
+BackupChange backup_change_of(const agent::Choices& choices);
+
+struct BackupPlan {
+    agent::BackupSettings settings = {};
+    agent::Variables credentials = {};
+    bool is_changed = false;
+    bool is_other_store = false;  // than the one that D remembers
+};
+
+// Applies the change to what D remembers, takes the store's variables from this process, and
+// checks the result: its values, its keys by encrypting with them, and a new store by writing to
+// it. Changes nothing in D. `older`: the settings of a release that kept them in setup.json.
+Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn,
+                               const BackupChange& older = {});
+Result<void> save_backup(const Layout& layout, const BackupPlan& plan);
+
+// "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.
+std::string render(const BackupPlan& plan, const Layout& layout);
+
+// If `place` is the store of D's backup and this process has no credentials of its own, gives it
+// the variables that D remembers. To be called before the process has threads.
+void use_remembered_variables(const Layout& layout, const std::string& place);
+
+// This process's environment as NAME=value, without what plan_backup() would remember.
+std::vector<std::string> environment_without_store_variables();
+
+// The variables with which the store of this plan is reached, for as long as the result exists.
+ScopedVariables with_variables_of(const BackupPlan& plan);
+
+}  // namespace quorate::machine

@@ -1,0 +1,43 @@
+// A cluster on one machine that begins with a snapshot (quorate up --from). `up` stages the source
+// in D/cluster/beginning. While that folder exists, no agent founds an empty cluster. Replica 0
+// requests the restore, and deletes the folder when the data is in place.
+#pragma once
+
+#include <string>
+
+#include "adapters/base/result.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/config/agent_config.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/seed/restore_source.hpp"
+
+namespace quorate::machine {
+
+// Refused: a replica of this directory holds data, which the snapshot would replace.
+Result<void> check_volumes_are_empty(const Layout& layout);
+
+// What a person types when all volumes of a cluster are lost.
+std::string command_to_begin_again(const Layout& layout, const std::string& store);
+
+enum class Beginning {
+    none,
+    incomplete,  // `up --from` has failed or was killed; it must be repeated
+    staged,      // the agents can carry it out
+    needless,    // a volume holds data: the snapshot is in place, or a person put data there
+};
+Beginning beginning_in(const Layout& layout);
+
+// With what a fetch must know of the cluster in this directory.
+Result<agent::RestoreSource> source_for(const Layout& layout, agent::RestoreSource source);
+
+// Creates the folder without a source, before `up` writes anything that agents could start with.
+Result<void> announce_beginning(const Layout& layout);
+// After `up` has written its setup. Returns the source's title. No agent may run.
+Result<std::string> stage_beginning(const Layout& layout, const agent::RestoreSource& source,
+                                    const Warn& warn);
+Result<void> drop_beginning(const Layout& layout);
+
+// For the agent of this replica.
+agent::RestoreSpec restore_on_one_machine(const Layout& layout, Ordinal self);
+
+}  // namespace quorate::machine

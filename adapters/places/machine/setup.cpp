@@ -1,0 +1,99 @@
+#include "adapters/places/machine/setup.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/config/etcd_arguments.hpp"
+
+namespace quorate::machine {
+namespace {
+
+constexpr int format = 1;
+
+Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
+    for (const auto& [key, value] : settings.items())
+        if (auto done = agent::set(choices, key, value.get<std::string>()); !done) return done;
+    return {};
+}
+
+}  // namespace
+
+const std::filesystem::path& etcd_of(const Setup& setup, Ordinal ordinal) {
+    const auto found = setup.etcd_of.find(ordinal.value);
+    return found == setup.etcd_of.end() ? setup.etcd : found->second;
+}
+
+Result<Assignments> parse_assignments(const std::vector<std::string>& words) {
+    Assignments all;
+    std::string for_etcd;
+    for (const std::string& assignment : words) {
+        agent::Choices parsed;
+        QUORATE_TRY(agent::set(parsed, assignment));
+        for (const std::string& word : parsed.etcd_arguments)
+            for_etcd += (for_etcd.empty() ? "" : " ") + word;
+        const std::string key = assignment.substr(0, assignment.find('='));
+        all[key] = key == "etcd_arguments" ? for_etcd : assignment.substr(key.size() + 1);
+    }
+    return all;
+}
+
+Result<void> check_choices(const agent::Choices& choices) {
+    QUORATE_TRY(agent::check_together(choices));
+    if (auto extra = agent::check_extra_arguments(choices.etcd_arguments); !extra)
+        return refused(extra.error().what, "etcd_arguments");
+    return {};
+}
+
+Result<void> check_quota_is_named_once(const Assignments& given, const agent::Choices& choices) {
+    if (!given.contains("etcd_arguments") || given.contains("quota") || !choices.quota ||
+        !agent::named_quota(choices.etcd_arguments))
+        return {};
+    return refused("--quota-backend-bytes would have no effect beside quota=" +
+                       to_text(*choices.quota) + "; remove the flag, or add --unset quota",
+                   "etcd_arguments");
+}
+
+Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
+    auto content = read_file(file);
+    if (!content) return tl::unexpected(content.error());
+    if (!*content) return std::optional<Setup>();
+    const auto damaged = [&file](const std::string& why) {
+        return refused("is damaged (" + why + "); remove the file and run quorate up again", file);
+    };
+    const auto json = json_in(**content);
+    if (!json.is_object()) return damaged("it is not a JSON object");
+    try {
+        if (json.at("format") != format)
+            return refused("was written by a different release of Quorate", file);
+        Setup setup;
+        setup.etcd = json.at("etcd").get<std::string>();
+        for (const auto& one : json.value("etcd_of", nlohmann::json::array()))
+            setup.etcd_of[one.at("ordinal").get<std::uint32_t>()] =
+                one.at("etcd").get<std::string>();
+        setup.tls = json.at("tls").get<bool>();
+        setup.port_base = json.at("port_base").get<std::uint16_t>();
+        setup.assigned = json.value("assigned", Assignments());
+        if (auto done = set_all(setup.choices, json.at("settings")); !done)
+            return refused(done.error().what, file);
+        return std::optional(setup);
+    } catch (const nlohmann::json::exception& error) {
+        return damaged(error.what());
+    }
+}
+
+Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) {
+    nlohmann::json settings = nlohmann::json::object();
+    for (const agent::KeyText& key : agent::keys_of(setup.choices))
+        settings[key.key] = key.value;
+    nlohmann::json others = nlohmann::json::array();
+    for (const auto& [ordinal, etcd] : setup.etcd_of)
+        others.push_back({{"ordinal", ordinal}, {"etcd", etcd.string()}});
+    const nlohmann::json json = {
+        {"format", format},          {"etcd", setup.etcd.string()},  {"etcd_of", others},
+        {"tls", setup.tls},          {"port_base", setup.port_base}, {"settings", settings},
+        {"assigned", setup.assigned}};
+    return replace_file(file, json_lines(json) + "\n");
+}
+
+}  // namespace quorate::machine

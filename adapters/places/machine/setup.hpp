@@ -1,0 +1,44 @@
+// cluster/setup.json: what `quorate up` decided for this directory and every agent needs. Only
+// the next `up` and a rolling restart change it (generations.hpp).
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+
+#include "adapters/base/result.hpp"
+#include "adapters/config/settings.hpp"
+
+namespace quorate::machine {
+
+using Assignments = std::map<std::string, std::string>;  // values of settings, by key
+
+struct Setup {
+    std::filesystem::path etcd;  // absolute
+    // Replicas that run another etcd, in the middle of an upgrade.
+    std::map<std::uint32_t, std::filesystem::path> etcd_of;
+    bool tls = true;
+    std::uint16_t port_base = 2379;
+    agent::Choices choices;
+    Assignments assigned;  // the choices from `set` and --set, which the next `up` keeps
+    bool operator==(const Setup&) const = default;
+};
+
+// The etcd that this replica runs.
+const std::filesystem::path& etcd_of(const Setup& setup, Ordinal ordinal);
+
+// From words of the form KEY=VALUE. Refused: a key or a value is wrong. The values of several
+// etcd_arguments add up.
+Result<Assignments> parse_assignments(const std::vector<std::string>& words);
+// Refuses values that are valid one by one but not together, and flags that Quorate manages.
+Result<void> check_choices(const agent::Choices& choices);
+// Refused: these new assignments name a quota in etcd_arguments, which the setting `quota` of
+// `choices` would override.
+Result<void> check_quota_is_named_once(const Assignments& given, const agent::Choices& choices);
+
+// nullopt: `up` was never called here.
+Result<std::optional<Setup>> read_setup(const std::filesystem::path& file);
+Result<void> write_setup(const std::filesystem::path& file, const Setup& setup);
+
+}  // namespace quorate::machine

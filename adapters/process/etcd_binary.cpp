@@ -1,0 +1,150 @@
+#include "adapters/process/etcd_binary.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <optional>
+#include <sstream>
+#include <system_error>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/own_program.hpp"
+#include "adapters/base/spawn.hpp"
+#include "adapters/process/classify.hpp"
+#include "core/rules/etcd_versions.hpp"
+
+namespace quorate::process {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds patience{20};
+constexpr std::size_t output_max = 64 << 10;
+
+// The output of the program; empty when it printed too much or did not end in time.
+std::string read_all(int fd) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    std::string output;
+    char buffer[4096];
+    while (output.size() < output_max) {
+        const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+            deadline - std::chrono::steady_clock::now());
+        pollfd waiting{fd, POLLIN, 0};
+        if (left.count() <= 0) return {};
+        const int ready = ::poll(&waiting, 1, static_cast<int>(left.count()));
+        if (ready < 0 && errno == EINTR) continue;
+        if (ready <= 0) return {};
+        const ssize_t n = ::read(fd, buffer, sizeof buffer);
+        if (n <= 0) return output;
+        output.append(buffer, static_cast<std::size_t>(n));
+    }
+    return {};
+}
+
+Result<std::string> output_of(const fs::path& program, std::vector<std::string> words) {
+    int ends[2];
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+        return refused(std::generic_category().message(errno), "pipe2");
+    const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    words.insert(words.begin(), fs::path(".") / program);  // never one from PATH
+    // The ETCD_... variables of this shell do not apply to the agents.
+    const auto pid = spawn({.command = words,
+                            .input = nothing.get(),
+                            .output = ends[1],
+                            .errors = ends[1],
+                            .inherits_variables = false});
+    ::close(ends[1]);
+    if (!pid) {
+        ::close(ends[0]);
+        return refused("cannot be started (" + pid.error().message() +
+                           "); specify a working etcd with --etcd PATH",
+                       program);
+    }
+    std::string output = read_all(ends[0]);
+    ::close(ends[0]);
+    ::kill(*pid, SIGKILL);  // its output is no longer needed
+    while (::waitpid(*pid, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    return output;
+}
+
+}  // namespace
+
+std::optional<fs::path> in_path(const std::string& name) {
+    const char* path = std::getenv("PATH");
+    std::istringstream folders(path == nullptr ? "" : path);
+    for (std::string folder; std::getline(folders, folder, ':');) {
+        const fs::path candidate = fs::path(folder) / name;
+        std::error_code error;
+        if (fs::is_regular_file(candidate, error) && ::access(candidate.c_str(), X_OK) == 0)
+            return fs::absolute(candidate, error);
+    }
+    return std::nullopt;
+}
+
+Result<EtcdBinary> find_etcd(const std::string& named) {
+    std::error_code error;
+    fs::path path;
+    if (named.empty()) {
+        path = in_path("etcd").value_or(own_directory() / "etcd");
+        if (!fs::is_regular_file(path, error))
+            return refused(
+                "etcd was not found in PATH; install the etcd-server package, or specify a binary "
+                "with --etcd PATH",
+                "--etcd");
+    } else {
+        path = fs::absolute(named, error).lexically_normal();
+    }
+    if (!fs::exists(path, error))
+        return refused("no such file; specify a working etcd with --etcd PATH", path);
+    if (fs::is_directory(path, error))
+        return refused("is a directory; specify the binary, such as " + (path / "etcd").string(),
+                       path);
+    if (::access(path.c_str(), X_OK) != 0)
+        return refused("is not executable; specify a working etcd with --etcd PATH", path);
+    auto output = output_of(path, {"--version"});
+    if (!output) return tl::unexpected(output.error());
+    constexpr std::string_view heading = "etcd Version: ";
+    const std::size_t at = output->find(heading);
+    const Version version =
+        at == std::string::npos
+            ? Version{}
+            : parse_version(output->substr(
+                  at + heading.size(), output->find_first_of("\r\n", at) - at - heading.size()));
+    if (version == Version{})
+        return refused(
+            "is not an etcd binary: --version prints no version; specify a working etcd with "
+            "--etcd PATH",
+            path);
+    if (const std::string refusal = version_refusal(version); !refusal.empty())
+        return refused(refusal, path);
+    return EtcdBinary{path, version};
+}
+
+// etcd has no dry run. It checks its flags first, and then exits at a data directory that cannot
+// exist [v3.6.16 etcdmain/etcd.go startEtcdOrProxyV2].
+Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra) {
+    if (extra.empty()) return {};
+    std::vector<std::string> words = flags_for(etcd.version);
+    words.emplace_back("--data-dir=/dev/null/none");
+    words.insert(words.end(), extra.begin(), extra.end());
+    const auto output = output_of(etcd.path, std::move(words));
+    if (!output) return tl::unexpected(output.error());
+    std::istringstream lines(*output);
+    for (std::string line; std::getline(lines, line);) {
+        const ChildExit exit = classify({.status = 1}, {line});
+        if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
+            return refused("etcd " + to_text(etcd.version) + " rejects these arguments: " +
+                               exit.last_line + "; correct the setting",
+                           "etcd_arguments");
+    }
+    return {};
+}
+
+}  // namespace quorate::process

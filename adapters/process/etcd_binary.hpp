@@ -1,0 +1,28 @@
+// Finds the etcd to run, reads its version, and refuses a release that must not be started.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/base/result.hpp"
+#include "core/base/ids.hpp"
+
+namespace quorate::process {
+
+struct EtcdBinary {
+    std::filesystem::path path;  // absolute
+    Version version;
+};
+
+// The absolute path of a program in PATH, found as a shell finds it; nullopt: it is not in PATH.
+std::optional<std::filesystem::path> in_path(const std::string& name);
+
+// `named` is a path; empty: etcd from PATH, or else the one that came with this program.
+Result<EtcdBinary> find_etcd(const std::string& named);
+
+// Lets this etcd parse and validate the user's extra arguments. It opens no port and no data.
+Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra);
+
+}  // namespace quorate::process
