@@ -19,7 +19,7 @@ namespace quorate::cli {
 Exit run_in_pod(const std::filesystem::path& config, const std::vector<std::string>& command);
 
 // In a pod: writes the newest authority of the Secret to `dir`.
-Result<void> take_authority_in_pod(const std::filesystem::path& dir);
+Result<void> take_ca_in_pod(const std::filesystem::path& dir);
 
 // The path of a control plane's program; a name without a directory is looked for in PATH.
 Result<std::filesystem::path> program_in_image(const std::string& name);

@@ -15,6 +15,7 @@
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"

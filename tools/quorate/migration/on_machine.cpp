@@ -240,7 +240,7 @@ class RunningCluster final : public migration::MigrationTarget {
     const machine::Layout& layout_;
     const migration::MigrationRequest& request_;
     migration::MigrationState& state_;
-    const migration::MigrationFiles files_{layout_};
+    const migration::MigrationFiles files_{layout_.cluster()};
     const ClientSwitch switch_{files_.folder()};
     LocalRemote cluster_{layout_};
     std::optional<migration::Repeater> repeater_;
@@ -355,7 +355,7 @@ class RequestedMigration {
     const machine::Layout& layout_;
     const migration::MigrationRequest& request_;
     migration::MigrationState& state_;
-    const migration::MigrationFiles files_{layout_};
+    const migration::MigrationFiles files_{layout_.cluster()};
     const Scratch scratch_{scratch_path(layout_.root(), "migration")};
     std::unique_ptr<migration::Source> source_;
     RunningCluster cluster_{layout_, request_, state_};

@@ -193,7 +193,7 @@ class MigrationCommand {
 
     const MigrateArguments& arguments_;
     const machine::Layout layout_ = home_at(arguments_.dir);
-    const migration::MigrationFiles files_{layout_};
+    const migration::MigrationFiles files_{layout_.cluster()};
     const ClientSwitch clients_{files_.folder()};
     std::optional<machine::FileLock> attendance_;  // only with --then
     bool has_switched_ = false;

@@ -296,7 +296,7 @@ Option add_source(const Verb& verb, migration::MigrationSource& source) {
         "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
     verb.add_option("--password-file", source.password_file,
                     "file with the database password; default: PGPASSWORD or MYSQL_PWD");
-    return verb.add_option("source", source.place, migration_source_help);
+    return verb.add_option("source", source.place, migration::migration_source_help);
 }
 
 void add_migrate_plan(const Verb& migrate) {
