@@ -3,6 +3,7 @@
 #include <regex>
 
 #include "tests/kube/support/lifecycle.hpp"
+#include "tests/kube/support/random_kills.hpp"
 
 namespace quorate::kube_e2e {
 namespace {
@@ -31,10 +32,7 @@ struct Backup : Lifecycle {
         words.insert(words.end(), {"--namespace", cluster().space()});
         return run(words);
     }
-    std::string etcdctl(Words words) {
-        words.insert(words.begin(), {"exec", "q-0", "--", "etcdctl"});
-        return cluster().must_kubectl(std::move(words));
-    }
+    std::string etcdctl(Words words) { return cluster().etcdctl(0, std::move(words)); }
     Json backup() {
         const Json all = Json::parse(plugin({"status", "--output", "json"}).out, nullptr, false);
         return all.is_object() ? all["status"]["backup"] : Json::object();
@@ -135,6 +133,29 @@ TEST_F(LongBackup, IsTurnedOnAndOffWithoutRestartingAPod) {
     await_state("none");
     EXPECT_EQ(cluster().pod_uid(0), pod);
     EXPECT_EQ(cluster().restarts(0), 0);
+}
+
+// In every third round the record outlives the volumes.
+TEST_F(LongBackup, ABeginningFromItEndsByItselfWhereverAnAgentIsKilled) {
+    install({.set = with_shared_volume(
+                 {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup"})});
+    make_claim("ReadWriteMany");
+    cluster().await_steady(3);
+    etcdctl({"put", "greeting", "hello"});
+    await_backup();
+    cluster().empty_volumes();
+    cluster().upgrade({"quorate.backup.continuous=false", "quorate.beginFrom.store=file:///backup",
+                       "controlPlane.statefulSet.highAvailability.replicas=0"});
+    int round = 0;
+    for (RandomKills kills(cluster()); kills.needs_round(); ++round) {
+        cluster().empty_volumes();
+        if (round % 3 != 0) cluster().delete_record();
+        const OperationId former = kills.last_operation();
+        cluster().scale(3);
+        kills.disturb_operation_after(former);
+        for (const int i : {0, 1, 2})
+            EXPECT_EQ(cluster().etcdctl(i, {"get", "", "--prefix"}), "greeting\nhello\n") << i;
+    }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "tests/kube/support/lifecycle.hpp"
+#include "tests/kube/support/random_kills.hpp"
 
 namespace quorate::kube_e2e {
 namespace {
@@ -34,6 +35,14 @@ class DeployedEtcd : public testing::Test {
 
     void await_all_ready() {
         release_->must_kubectl({"rollout", "status", "statefulset/q-etcd", "--timeout=180s"});
+    }
+
+    // Makes the deployed etcd accept writes again after a migration.
+    void reopen() {
+        const std::string pki = "/run/config/pki/";
+        release_->must_kubectl({"exec", "q-etcd-0", "--", "etcdctl", "--cacert",
+                                pki + "etcd-ca.crt", "--cert", pki + "etcd-server.crt", "--key",
+                                pki + "etcd-server.key", "alarm", "disarm"});
     }
 
     // Clients with the certificate from the chart's Secret.
@@ -113,13 +122,39 @@ TEST_F(DeployedEtcd, ServesAgainWhenItsMigrationIsRolledBack) {
     release_->await_steady(3);
 
     must_helm({"rollback", "q", "--namespace", release_->space()});
-    const std::string pki = "/run/config/pki/";
-    release_->must_kubectl({"exec", "q-etcd-0", "--", "etcdctl", "--cacert", pki + "etcd-ca.crt",
-                            "--cert", pki + "etcd-server.crt", "--key", pki + "etcd-server.key",
-                            "alarm", "disarm"});
+    reopen();
     await_all_ready();
     EXPECT_TRUE(writer.goes_on());
     EXPECT_EQ(writer.missing(), "");
+}
+
+using LongDeployedEtcd = DeployedEtcd;
+
+// A client writes to the old etcd until the migration closes it.
+TEST_F(LongDeployedEtcd, ItsMigrationEndsByItselfWhereverAnAgentIsKilled) {
+    const std::string stores = "controlPlane.backingStore.etcd.";
+    await_all_ready();
+    release_->upgrade({stores + "deploy.enabled=false", stores + "embedded.enabled=true",
+                       stores + "embedded.migrateFromDeployedEtcd=true"});
+    release_->await_steady(3);
+    for (RandomKills kills(*release_); kills.needs_round();) {
+        release_->empty_volumes();
+        release_->delete_record();
+        reopen();
+        e2e::Writer writer(clients(), std::chrono::milliseconds(100));
+        ASSERT_TRUE(writer.goes_on(3));
+        release_->scale(3);
+        release_->await("the agent that migrates", [&] { return release_->agent(0) != 0; });
+        kills.disturb([&] { return std::filesystem::exists(release_->volume(0) / "migrated"); });
+        writer.stop();
+        const auto old = clients();
+        EXPECT_FALSE(std::holds_alternative<Revision>(old[0]->put("late", "", seconds(30))));
+        const auto content = [&](etcd::Client& client) {
+            return std::get<ContentHash>(client.hash(writer.newest(), seconds(30))).hash;
+        };
+        for (const int replica : {0, 1, 2})
+            EXPECT_EQ(content(*release_->client(replica)), content(*old[0])) << replica;
+    }
 }
 
 }  // namespace

@@ -55,8 +55,7 @@ struct Kubectl : Lifecycle {
         return text.substr(from, text.find_first_of(" \n", from) - from);
     }
     std::string etcdctl(int ordinal, Words words) {
-        words.insert(words.begin(), {"exec", "q-" + std::to_string(ordinal), "--", "etcdctl"});
-        return cluster().must_kubectl(words);
+        return cluster().etcdctl(ordinal, std::move(words));
     }
     Json statefulset() {
         return Json::parse(cluster().must_kubectl({"get", "statefulset", "q", "--output", "json"}));

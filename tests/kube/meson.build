@@ -24,6 +24,8 @@ kube_e2e = executable('kube_e2e',
   'support/lab.cpp',
   'support/lifecycle.cpp',
   '../e2e/support/writer.cpp',
+  'killed_operations_test.cpp',
+  'support/random_kills.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SOURCE_ROOT="' + source_root + '"',
   link_with: [adapters_etcd, adapters_kube, adapters_pki, test_kine, test_process],
@@ -51,5 +53,5 @@ foreach name, what : kube_runs
     env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_e2e.full_path()},
     depends: [quorate, kube_e2e],
     is_parallel: false,
-    timeout: name == 'kube' ? 1500 : 3600)
+    timeout: name == 'kube' ? 1500 : 14400)
 endforeach

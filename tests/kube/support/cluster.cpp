@@ -238,6 +238,20 @@ pid_t Cluster::process_in(int ordinal, const std::string& name,
     return 0;
 }
 
+// The first process of the container has the same arguments, but not the variable for the pages.
+pid_t Cluster::agent(int ordinal) const {
+    for (const pid_t pid : processes_about("/etc/quorate/vcluster.yaml")) {
+        const std::string variables = text_of("/proc/" + std::to_string(pid) + "/environ");
+        const auto has = [&](const std::string& text) {
+            return variables.find(text) != std::string::npos;
+        };
+        if (has("POD_NAMESPACE=" + space_) && has("POD_NAME=" + pod_name(ordinal)) &&
+            has("QUORATE_AGENT_PAGES="))
+            return pid;
+    }
+    return 0;
+}
+
 fs::path Cluster::volume(int ordinal) const {
     const std::string name = text_at(claim(ordinal), "/spec/volumeName");
     return name.empty() ? fs::path() : fs::path(volume_directory(name));
@@ -334,6 +348,11 @@ Words Cluster::plugin(Words words) const {
     return words;
 }
 
+std::string Cluster::etcdctl(int ordinal, Words words) const {
+    words.insert(words.begin(), {"exec", pod_name(ordinal), "--", "etcdctl"});
+    return must_kubectl(std::move(words));
+}
+
 void Cluster::scale(int replicas) const {
     must_kubectl({"scale", "statefulset", release, "--replicas", std::to_string(replicas)});
 }
@@ -353,6 +372,22 @@ void Cluster::delete_pod_and_claim(int ordinal) const {
         const std::string now = text_at(claim(ordinal), "/metadata/uid");
         return !now.empty() && now != uid;
     });
+}
+
+void Cluster::empty_volumes() const {
+    scale(0);
+    await("the end of all replicas", [&] {
+        for (int i = 0; i < static_cast<int>(limits::replicas_max); ++i)
+            if (!pod(i).is_null()) return false;
+        return true;
+    });
+    for (int i = 0; !volume(i).empty(); ++i)
+        for (const fs::directory_entry& entry : fs::directory_iterator(volume(i)))
+            fs::remove_all(entry.path());
+}
+
+void Cluster::delete_record() const {
+    must_kubectl({"delete", "--ignore-not-found", "configmap/q-record", "lease/q-authority"});
 }
 
 std::unique_ptr<etcd::Client> Cluster::client(int ordinal) const {

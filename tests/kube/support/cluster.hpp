@@ -52,6 +52,7 @@ class Cluster {
     // The process that quorate started there; 0: it does not run.
     pid_t process_in(int ordinal, const std::string& name,
                      const std::string& container = "quorate") const;
+    pid_t agent(int ordinal) const;  // 0: none runs; faster than process_in(), and never throws
     std::vector<std::string> set_aside(int ordinal) const;
     std::filesystem::path volume(int ordinal) const;  // of its claim
     std::string picture() const;                      // for failures
@@ -68,9 +69,12 @@ class Cluster {
     std::string must_kubectl(Words words) const;  // in its namespace
     Ran kubectl(Words words) const;
     Words plugin(Words words) const;  // the command line of `kubectl quorate WORDS` for it
+    std::string etcdctl(int ordinal, Words words) const;  // in that pod; returns the output
     void scale(int replicas) const;
     void delete_pod(int ordinal, Words how = {}) const;  // does not wait
     void delete_pod_and_claim(int ordinal) const;
+    void empty_volumes() const;            // scales to zero first
+    void delete_record() const;            // and the lease
     void upgrade(const Words& set) const;  // helm upgrade with these KEY=VALUE as well
     void install() const;                  // again, with the existing claims
     void end() const;                      // returns when pods and release are gone; claims stay
