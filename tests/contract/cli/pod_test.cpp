@@ -89,6 +89,24 @@ TEST_F(Pod, ThatWaitsForTheApiServerEndsAtOnceWhenAsked) {
     }
 }
 
+TEST_F(Pod, WithoutARunningEtcdEndsOnlyWithItsFourthKilledAgent) {
+    if (!namespaces_can_be_made()) GTEST_SKIP() << "namespaces cannot be made here";
+    const fs::path log = root / "log";
+    Process outer(in_container(quorate({"--config", config()})), log);
+    ASSERT_TRUE(eventually([&] { return text_of(log).find("retrying") != std::string::npos; }));
+    const pid_t first = child_of(outer.pid());
+    pid_t agent = 0;
+    for (int kills = 0; kills < 4; ++kills) {
+        const pid_t killed = agent;
+        ASSERT_TRUE(eventually([&] {
+            agent = child_of(first);
+            return agent != 0 && agent != killed;
+        })) << text_of(log);
+        ::kill(agent, SIGKILL);
+    }
+    EXPECT_EQ(outer.await_exit(), 128 + SIGKILL) << text_of(log);
+}
+
 TEST_F(Pod, WithoutAnEtcdTheApiServerIsNotWaitedFor) {
     if (!namespaces_can_be_made()) GTEST_SKIP() << "namespaces cannot be made here";
     const fs::path log = root / "log";

@@ -42,6 +42,9 @@ class FirstProcess {
     static constexpr Span backoff_min = milliseconds(200);
     static constexpr Span backoff_max = seconds(10);
     static constexpr Span ran_well = seconds(10);  // so long a life resets the back-off
+    // So many deaths by a signal in a row do not end a container in which no etcd runs. The kubelet
+    // may wait five minutes before it starts a container again, and a restore would wait with it.
+    static constexpr std::uint32_t kills_hidden_max = 3;
     // Both together stay below the 3 s that the kubelet waits for the readiness probe.
     static constexpr Span agent_patience = seconds(1);
     static constexpr Span etcd_patience = seconds(1);
@@ -80,12 +83,13 @@ class FirstProcess {
             failures_ = last_agents_ = 0;
         agent_.reset();
         reap_orphans();
-        if (ended_in_order || (!etcd_runs() && (is_ending_ || code != 0))) return end(code);
+        const bool kubelet_must_know = code != 0 && (code < 128 || failures_ >= kills_hidden_max);
+        if (ended_in_order || (!etcd_runs() && (is_ending_ || kubelet_must_know))) return end(code);
         if (is_ending_) return ++last_agents_ <= last_agents_max ? start_agent() : stop_etcd();
         if (code == 0) return start_agent();
         const Span wait = backoff({backoff_min, backoff_max}, ++failures_);
         warn("the agent exited with code " + std::to_string(code) +
-             "; etcd keeps running, and the agent starts again in " +
+             (etcd_runs() ? "; etcd keeps running, and the agent" : ", and") + " starts again in " +
              std::to_string(wait.us / 1000) + " ms");
         restart_timer_.set(wait, [this] { start_agent(); });
     }
