@@ -51,6 +51,7 @@ void StopRequest::ask() {
 // The number of desired replicas comes first: it decides whether this is a restart or a removal.
 void StopRequest::answered(const StopTerms& terms) {
     if (terms.desired) hooks_.desired_is(*terms.desired);
+    if (terms.timing == StopTiming::not_yet) return;
     if (terms.timing == StopTiming::when_quorum_allows) return defer();
     if (terms.timing == StopTiming::at_once) exit_after(removal_limit);
     begin_stop();

@@ -9,6 +9,7 @@
 namespace quorate {
 
 enum class StopTiming {
+    not_yet,             // another replica must be replaced first; the place is to be asked again
     when_quorum_allows,  // the replica comes back, and its place waits for it
     now,
     at_once,  // the whole cluster is being removed, and the removal waits for this process

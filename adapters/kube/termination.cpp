@@ -5,6 +5,7 @@
 
 #include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/kube/stuck_pods.hpp"
 
 namespace quorate::kube {
 namespace {
@@ -33,8 +34,34 @@ Result<StopTerms> Termination::terms() {
     const Desired desired = QUORATE_TRY(desired_in(statefulset, names_));
     const bool comes_back = field(statefulset, "/metadata/deletionTimestamp").is_null() &&
                             self_.value < desired.replicas;
-    const bool waits = comes_back && !blocks_missing_pod(statefulset, desired);
-    return StopTerms{waits ? StopTiming::when_quorum_allows : StopTiming::now, desired};
+    if (!comes_back || blocks_missing_pod(statefulset, desired))
+        return StopTerms{StopTiming::now, desired};
+    const bool yields =
+        desired.policy == PodManagement::ordered && QUORATE_TRY(lower_pod_must_go_first());
+    return StopTerms{yields ? StopTiming::not_yet : StopTiming::when_quorum_allows, desired};
+}
+
+// Null: there is no such pod. The agents' only right on pods is to patch their status; an empty
+// patch changes nothing and answers with the pod.
+Result<Json> Termination::read_pod(std::uint32_t ordinal) const {
+    const Resource pod{"v1", "pods", names_.space,
+                       names_.statefulset + "-" + std::to_string(ordinal)};
+    const Answer answer =
+        QUORATE_TRY(client_->patch_status(pod, Json::object(), termination_call_deadline));
+    if (answer.status == 404) return Json();
+    if (!answer.ok()) return tl::unexpected(failure_of(answer, pod));
+    return answer.body;
+}
+
+// With OrderedReady this pod would not be created again while a lower one terminates, and that one
+// would then have to go without a quorum. A pod that does not serve has nothing to wait for.
+Result<bool> Termination::lower_pod_must_go_first() const {
+    for (std::uint32_t lower = 0; lower < self_.value; ++lower) {
+        const Json pod = QUORATE_TRY(read_pod(lower));
+        if (!field(pod, "/metadata/deletionTimestamp").is_null())
+            return is_ready(QUORATE_TRY(read_pod(self_.value)));
+    }
+    return false;
 }
 
 // `helm uninstall` and the deletion of a namespace take the Role and the account away. An API

@@ -24,6 +24,8 @@ class Termination {
   private:
     Result<StopTerms> without_rights(Failure refusal);
     bool namespace_is_being_deleted() const;
+    Result<Json> read_pod(std::uint32_t ordinal) const;
+    Result<bool> lower_pod_must_go_first() const;
     bool blocks_missing_pod(const Json& statefulset, const Desired& desired);
 
     const std::shared_ptr<const Client> client_;

@@ -109,6 +109,22 @@ TEST_F(WaitingPods, TheCommandThatStatusNamesLetsTheRolloutRepairAPod) {
     expect_rollout_to_end();
 }
 
+// The price of a finite grace period: writes stop, and nothing is lost.
+TEST_F(WaitingPods, OneThatIsKilledAtTheEndOfItsGraceComesBackAsTheSameMember) {
+    form({.set = {"quorate.terminationGracePeriodSeconds=60"}});
+    const Words ids = cluster().member_ids(3);
+    lab({"pod-cut", cluster().space() + "/q-0", cluster().node_of(0)});
+    await_first_pod_down();
+    cluster().delete_pod(2);
+    cluster().await("a new pod that serves",
+                    [&] { return cluster().pod_uid(2) != uids[2] && cluster().pod_is_ready(2); });
+    expect_writes_go_on();
+    heal_first_pod();
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().member_id(2), ids[2]);
+    expect_epoch_one();
+}
+
 TEST_F(WaitingPods, EndWhenTheReleaseIsUninstalled) {
     form_and_cut_first_pod();
     cluster().must_kubectl({"rollout", "restart", "statefulset/q"});
@@ -130,10 +146,17 @@ TEST(DeletedNamespace, IsGoneLongBeforeTheGracePeriodEnds) {
     EXPECT_EQ(ran.status, 0) << ran.err << cluster.picture();
 }
 
-TEST_F(WaitingPods, AllDeletedAtOnceComeBackInOrder) {
+TEST_F(WaitingPods, AllDeletedAtOnceAreReplacedOneByOneInOrder) {
     form({.policy = "OrderedReady"});
     uids = {cluster().pod_uid(0), cluster().pod_uid(1), cluster().pod_uid(2)};
-    cluster().must_kubectl({"delete", "pods", "q-0", "q-1", "q-2", "--timeout=3m"});
+    cluster().must_kubectl({"delete", "pods", "q-0", "q-1", "q-2", "--wait=false"});
+    for (int i = 0; const std::string& uid : uids) {
+        cluster().await("the end of pod " + std::to_string(i),
+                        [&] { return cluster().pod_uid(i) != uid; });
+        if (++i < 3) {
+            EXPECT_NE(cluster().process_in(i, "etcd"), 0) << "pod " << i << " has not waited";
+        }
+    }
     cluster().await_steady(3);
     expect_rollout_to_end();
 }
