@@ -1,6 +1,7 @@
 // Faults at each moment of `quorate migrate apply`, while clients write to kine. No key is lost or
 // revived, and the control plane is never switched to a cluster that lacks something.
 #include <csignal>
+#include <fstream>
 #include <sstream>
 
 #include "tests/e2e/support/migration.hpp"
@@ -172,6 +173,53 @@ TEST_F(LongMigrationKilled, KeepsWhatClientsWroteToTheNewClusterSince) {
     }
     signal_migration(SIGKILL);
     EXPECT_EQ(await_apply(), 5);
+    EXPECT_TRUE(keys_in(*cluster).contains("/registry/early"));
+}
+
+// --- A --then that does not succeed ------------------------------------------------------------
+
+using LongMigrationSwitch = MigrationUnderLoad;
+
+TEST_F(LongMigrationSwitch, ThatFailsReopensTheSourceAndIsRepeated) {
+    plan();
+    start_apply("false");
+    EXPECT_EQ(await_apply(), 1);
+    expect_source_serves();
+    ASSERT_EQ(apply_again(), 0);
+    expect_migrated();
+}
+
+TEST_F(LongMigrationSwitch, ThatIsKilledWithItsCommandAndItsProcessReopensTheSource) {
+    plan();
+    const std::string begun = dir / "begun";
+    start_apply("touch " + begun + " && while sleep 0.1; do :; done");
+    signal_migration(SIGCONT);
+    cluster->await("--then", [&] { return std::filesystem::exists(begun); });
+    EXPECT_EQ(migration_status(*cluster)["step"], "runs --then");
+    signal_migration(SIGKILL);
+    apply.kill();
+    cluster->await("the end of --then", [&] {
+        const std::vector<pid_t> shells = processes_about(begun);
+        for (const pid_t pid : shells)
+            ::kill(pid, SIGKILL);
+        return shells.empty();
+    });
+    ASSERT_EQ(await_migration(*cluster), "following");
+    expect_source_serves();
+}
+
+TEST_F(LongMigrationSwitch, ThatFailsAfterAClientHasSwitchedKeepsTheSourceClosed) {
+    plan();
+    const std::string begun = dir / "begun";
+    const std::string written = dir / "written";
+    start_apply("touch " + begun + "; until [ -e " + written + " ]; do sleep 0.1; done; false");
+    signal_migration(SIGCONT);
+    cluster->await("--then", [&] { return std::filesystem::exists(begun); });
+    cluster->put("/registry/early", "x");
+    std::ofstream(written).flush();
+    EXPECT_EQ(await_apply(), 1);
+    EXPECT_TRUE(source_is_closed());
+    EXPECT_EQ(apply_again(), 0);
     EXPECT_TRUE(keys_in(*cluster).contains("/registry/early"));
 }
 

@@ -296,5 +296,66 @@ TEST_F(LongRestore, BeginsASmallerClusterAfterAllVolumesWereLost) {
     expect_restored();
 }
 
+class LongBeginning : public Restore {
+  protected:
+    // Calls `disturb` at 20 random moments, each of another `up --from` for three replicas.
+    void at_random_moments(const std::function<void(Process& up, int replica)>& disturb) {
+        begin(3);
+        std::mt19937 random{test::seed()};
+        std::chrono::duration<double> whole{};  // of the first round, which is not disturbed
+        for (int round = 0; round <= 20 && !HasFailure(); ++round) {
+            Process up = begin_again();
+            const auto began = std::chrono::steady_clock::now();
+            // Most steps are at the beginning; the rest of the time, learners join.
+            const double part = std::uniform_real_distribution<>(0, 1)(random);
+            const auto moment = whole * part * part * part;
+            const int replica = round % 2 == 0 ? 0 : 1 + round / 2 % 2;
+            SCOPED_TRACE(testing::Message()
+                         << "after " << moment.count() << " s, replica " << replica);
+            std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
+            if (round > 0) disturb(up, replica);
+            cluster().await_steady(3);
+            if (round == 0) whole = std::chrono::steady_clock::now() - began;
+            expect_restored();
+            change_objects();
+            cluster().stop_all();
+        }
+    }
+
+  private:
+    // Returns `up` once it has noted that this cluster must not begin empty.
+    Process begin_again() {
+        const machine::Layout& layout = cluster().layout();
+        cluster().kill_everything();
+        for (const int replica : {0, 1, 2})
+            fs::remove_all(cluster().volume(replica));
+        Process up({quorate_binary(), "up", "--dir", layout.root(), "--from", store},
+                   dir / "up.log");
+        const auto has_begun = [&] {
+            return fs::exists(layout.cluster() / "beginning") || fs::exists(cluster().volume(0));
+        };
+        EXPECT_TRUE(eventually(has_begun, std::chrono::milliseconds(2))) << text_of(dir / "up.log");
+        return up;
+    }
+};
+
+// `up` is also what runs the agents, so it must be started again.
+TEST_F(LongBeginning, GoesOnAtTheNextUpWhereverItsCommandIsKilled) {
+    at_random_moments([&](Process& up, int) {
+        up.kill();
+        Ran again = cluster().command({"up", "--detach"});
+        if (again.err.find("retry with --from") != std::string::npos)
+            again = cluster().command({"up", "--detach", "--from", store});
+        ASSERT_EQ(again.status, 0) << again.err;
+    });
+}
+
+TEST_F(LongBeginning, EndsByItselfWhereverAnAgentIsKilled) {
+    at_random_moments([&](Process&, int replica) {
+        cluster().await("the agent", [&] { return cluster().agent_pid(replica) != 0; });
+        cluster().signal_agent(replica, SIGKILL);
+    });
+}
+
 }  // namespace
 }  // namespace quorate::e2e

@@ -192,21 +192,21 @@ void MigrationUnderLoad::plan(Cluster::Options options) {
     EXPECT_TRUE(load->goes_on());
 }
 
-Cluster::Words MigrationUnderLoad::apply_command() const {
+Cluster::Words MigrationUnderLoad::apply_command(const std::string& first) const {
     return {quorate_binary(),
             "migrate",
             "apply",
             "--token",
             token_,
             "--then",
-            "touch " + switched().string(),
+            first + " && touch " + switched().string(),
             "--dir",
             cluster->layout().root()};
 }
 
-void MigrationUnderLoad::start_apply() {
+void MigrationUnderLoad::start_apply(const std::string& first) {
     const auto gate = machine::FileLock::wait(cluster->layout().cluster() / "migration.lock");
-    apply.start(apply_command(), dir / "apply.log");
+    apply.start(apply_command(first), dir / "apply.log");
     cluster->await("the process of the migration",
                    [&] { return (migration_ = migration_pid(*cluster)) != 0; });
     suspend_migration();

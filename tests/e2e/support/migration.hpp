@@ -63,7 +63,8 @@ class MigrationUnderLoad : public testing::Test {
     // Forms the new cluster, plans the migration, and starts the load.
     void plan(Cluster::Options options = {.replicas = 1, .policy = "parallel", .set = {}});
     // Starts `apply` with --then. The cluster's process for it is suspended before its first step.
-    void start_apply();
+    // `first`: shell code that --then runs before it marks the clients as switched.
+    void start_apply(const std::string& first = "true");
     // Lets that process run, and suspends it at that moment. Throws if it ends before.
     void hold_at(Moment moment);
     void signal_migration(int signal) const;  // to that process
@@ -86,7 +87,7 @@ class MigrationUnderLoad : public testing::Test {
 
   private:
     void hold_at_phase(const std::string& phase);
-    Cluster::Words apply_command() const;
+    Cluster::Words apply_command(const std::string& first = "true") const;
     std::filesystem::path switched() const { return dir / "switched"; }  // made by --then
 
     std::string token_;

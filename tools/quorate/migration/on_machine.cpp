@@ -43,15 +43,7 @@ class RunningCluster final : public migration::MigrationTarget {
     // Refused: the new cluster of an interrupted migration is in use, for example by an API server
     // that restarted with its new configuration.
     Result<void> must_have_no_client_writes(etcd::Client& member) {
-        if (state_.revision == Revision{} ||
-            member.status(ask_deadline).revision <= state_.revision)
-            return {};
-        const auto answer = member.changes(Revision{state_.revision.value + 1}, seconds(2));
-        const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
-        // Leases that expire delete their keys.
-        if (changes != nullptr && !changes->empty() &&
-            std::ranges::all_of(*changes, &etcd::Change::deletes))
-            return {};
+        if (!has_client_writes(member, member.status(ask_deadline).revision)) return {};
         was_refused_ = true;
         return refused(
             "a client has written to this cluster since the migration was interrupted, and a new "
@@ -64,6 +56,24 @@ class RunningCluster final : public migration::MigrationTarget {
     // Of the new cluster. An election takes seconds, and a member that is replaced a minute.
     static constexpr Span outage_max = minutes(2);
     static constexpr Span outage_while_closed_max = seconds(30);  // no client can write meanwhile
+
+    // An API server that --then has started writes its lease within this time.
+    static constexpr Span first_write_within = seconds(15);
+
+    // True also when the changes up to `newest` cannot be read.
+    bool has_client_writes(etcd::Client& member, Revision newest) const {
+        if (state_.revision == Revision{} || newest <= state_.revision) return false;
+        for (Revision seen = state_.revision; seen < newest;) {
+            const auto answer = member.changes(Revision{seen.value + 1}, seconds(2));
+            const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+            // Leases that expire delete their keys.
+            if (changes == nullptr || changes->empty() ||
+                !std::ranges::all_of(*changes, &etcd::Change::deletes))
+                return true;
+            seen = changes->back().revision;
+        }
+        return false;
+    }
 
     bool stop_requested() override {
         const auto now = files_.read_request();
@@ -131,15 +141,43 @@ class RunningCluster final : public migration::MigrationTarget {
 
     Result<Ended> hand_over() override {
         if (!repeater_)
-            return Ended{{switch_.withdraw_offer() ? TaskOutcome::done : TaskOutcome::needs_copy}};
+            return switch_.withdraw_offer() ? await_switch() : Ended{{TaskOutcome::needs_copy}};
         // Without it, a key of Quorate's would stay in the cluster for ever.
         static_cast<void>(leader_->erase(migration::unused_revision_key, ask_deadline));
         ready_at_ = clock::since_boot();
         const auto offered = request_.then.empty() ? switch_.finish_by_hand() : switch_.offer();
         during([&] { switch_.await_taker(); });
-        if (switch_.withdraw_offer()) return Ended{};
+        if (switch_.withdraw_offer()) return await_switch();
         QUORATE_TRY(offered);
         return unavailable("the command that was to run --then has ended, or is suspended", "");
+    }
+
+    // Fails if --then has failed or was killed, and no client has switched. In any doubt the switch
+    // counts, because two stores that accept writes would split the data.
+    Result<Ended> await_switch() {
+        const FolderChanges changes(files_.folder());
+        for (; switch_.is_unfinished() && switch_.is_running(); changes.await(milliseconds(200)))
+            if (request_.aborts || stop_requested()) return Ended{};
+        if (!switch_.is_unfinished() || !stays_unused() || !switch_.mark_as_failed())
+            return Ended{};
+        return unavailable(
+            "--then has not succeeded, and no client has written to the new cluster; undo what "
+            "--then has changed, because the copy in the new cluster is no longer kept up to date",
+            "");
+    }
+
+    // True: the leader confirms that no client has written, also after `first_write_within`.
+    bool stays_unused() {
+        const auto leader = await_leader();
+        const FolderChanges changes(files_.folder());
+        const Instant deadline = clock::since_boot() + first_write_within;
+        for (; leader && !stop_requested(); changes.await(milliseconds(500))) {
+            const bool is_last = clock::since_boot() >= deadline;
+            const MemberStatus status = leader->client->status(ask_deadline);
+            if (has_client_writes(*leader->client, status.revision)) return false;
+            if (is_last) return status.serves;
+        }
+        return false;
     }
 
     // A database may take longer to restart than a lease lives: that of an API server lasts 15 s.

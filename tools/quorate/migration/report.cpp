@@ -72,7 +72,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
         if (!clients.is_unfinished()) return std::nullopt;
         report.go_back += " --token " + state->token;
-        report.runs = clients.is_attended();
+        report.runs = clients.is_running();
         report.step = report.runs ? "runs --then"
                                   : "--then has not succeeded, and clients of the old store cannot "
                                     "write; if you have switched them yourself, run: " +
@@ -85,7 +85,12 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
         report.runs = true;
         report.step = last_migration_step(*state, request->id);
         if (request->aborts) report.go_back.clear();
-        if (then.empty() || clients.is_attended())
+        if (clients.is_unfinished() && state->phase == MigrationPhase::switching)
+            report.step = clients.is_running()
+                              ? "runs --then"
+                              : "--then has not succeeded; the old store will accept writes again "
+                                "unless a client writes to the new cluster";
+        if (then.empty() || clients.is_attended() || clients.is_unfinished())
             report.go_on.clear();
         else
             report.step += "; will park before the switch, because no command waits to run --then";

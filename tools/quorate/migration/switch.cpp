@@ -33,9 +33,10 @@ void FolderChanges::await(Span patience) const {
 }
 
 bool ClientSwitch::is_attended() const { return is_held(file("lock")); }
+bool ClientSwitch::is_running() const { return is_held(file("running")); }
 
 Result<void> ClientSwitch::forget() const {
-    for (const char* suffix : {"offered", "begun", "finished"})
+    for (const char* suffix : {"offered", "begun", "finished", "failed"})
         QUORATE_TRY(remove_tree(file(suffix)));
     return {};
 }
@@ -60,6 +61,10 @@ bool ClientSwitch::withdraw_offer() const {
     return is_offered() || is_unfinished() || present(file("finished"));
 }
 
+Result<void> ClientSwitch::mark_as_failed() const {
+    return move_durably(file("begun"), file("failed"));
+}
+
 Result<void> ClientSwitch::finish_by_hand() const {
     QUORATE_TRY(offer());
     QUORATE_TRY(move_durably(file("offered"), file("finished")));
@@ -70,12 +75,13 @@ Result<machine::FileLock> ClientSwitch::attend() const {
     // is_attended() takes the lock for a moment.
     const FolderChanges changes(folder_);
     for (int attempt = 0; attempt < 3; ++attempt, changes.await(milliseconds(50)))
-        if (auto lock = machine::FileLock::attempt(file("lock"))) return lock;
+        if (auto lock = machine::FileLock::attempt(file("lock")); lock && !is_running())
+            return lock;
     return refused("another `migrate apply` is waiting to run its --then, or is running it", "");
 }
 
-Result<bool> ClientSwitch::take_offer(const std::string& command,
-                                      const machine::FileLock& attendance) const {
+Result<bool> ClientSwitch::take_offer(const std::string& command) const {
+    const auto running = QUORATE_TRY(machine::FileLock::wait(file("running")));
     constexpr int not_taken = 2;
     // A terminal that is closed must not end it halfway. What the command starts must not inherit
     // the lock, and may write files that a service reads as another user.
@@ -85,17 +91,14 @@ Result<bool> ClientSwitch::take_offer(const std::string& command,
            << "; /bin/sh -c \"$4\" 9<&- || exit 1; mv \"$2\" \"$3\"; exit 0";
     const auto shell = spawn({.command = {"/bin/sh", "-c", script.str(), "sh", file("offered"),
                                           file("begun"), file("finished"), command},
-                              .descriptor_9 = attendance.descriptor()});
+                              .descriptor_9 = running.descriptor()});
     if (!shell) return failed("start", shell.error().value(), "/bin/sh");
     int status = 0;
     while (::waitpid(*shell, &status, 0) < 0 && errno == EINTR)
         continue;
     if (status == 0) return true;
     if (WIFEXITED(status) && WEXITSTATUS(status) == not_taken) return false;
-    return refused("the migration is done, but this command failed: " + command +
-                       "; start the control plane with its new store now, or retry with a "
-                       "different --then",
-                   "");
+    return refused("this command failed: " + command, "--then");
 }
 
 }  // namespace quorate::cli

@@ -5,7 +5,9 @@
 //     migration-switch.offered   made by the process; deleted by it if no command takes it in time
 //     migration-switch.begun     renamed to this by the shell that then runs --then
 //     migration-switch.finished  renamed to this by that shell when --then has succeeded
-//     migration-switch.lock      held by the command while it waits, and by that shell
+//     migration-switch.failed    renamed to this by the process before it reopens the old store
+//     migration-switch.lock      held by the command
+//     migration-switch.running   held while --then runs, also by that shell
 #pragma once
 
 #include <filesystem>
@@ -34,6 +36,7 @@ class ClientSwitch {
     explicit ClientSwitch(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
     bool is_attended() const;
+    bool is_running() const;  // --then
     bool is_offered() const { return present(file("offered")); }
     // --then still runs, has failed, or was killed.
     bool is_unfinished() const { return present(file("begun")); }
@@ -45,14 +48,16 @@ class ClientSwitch {
     void await_taker() const;
     // True: the switch has begun. False: it never will, without a new offer.
     bool withdraw_offer() const;
+    // After --then has ended without success. From now on, the switch counts as never begun.
+    Result<void> mark_as_failed() const;
     // For a person who switches the clients without --then.
     Result<void> finish_by_hand() const;
 
-    // For the command. Refused: another one attends.
+    // For the command. Refused: another one attends, or its --then still runs.
     Result<machine::FileLock> attend() const;
     // Takes the offer and runs this shell command, which goes on if this process is killed. False:
-    // the offer was withdrawn first. Fails if the command does.
-    Result<bool> take_offer(const std::string& command, const machine::FileLock& attendance) const;
+    // the offer was withdrawn first. Fails if the command does. The caller must attend.
+    Result<bool> take_offer(const std::string& command) const;
 
   private:
     std::filesystem::path file(const char* suffix) const {

@@ -119,7 +119,7 @@ class MigrationCommand {
             print_steps(*state, id);
             if (state->result.request == id) {
                 const Exit ended = print_result(state->result);
-                return switched ? ended : fail(Exit::failed, switched.error());
+                return switched || ended != Exit::ok ? ended : fail_with_source_closed();
             }
             if (!*request)
                 return fail(Exit::failed, files_.state().string() +
@@ -142,9 +142,17 @@ class MigrationCommand {
 
     Result<bool> take_offer() {
         std::cout << "running: " << arguments_.then << std::endl;
-        const auto taken = clients_.take_offer(arguments_.then, *attendance_);
+        const auto taken = clients_.take_offer(arguments_.then);
+        if (!taken) warn(text_of(taken.error()));
         has_switched_ = !taken || *taken;
         return taken;
+    }
+
+    static Exit fail_with_source_closed() {
+        return fail(Exit::failed,
+                    "--then has not succeeded, and the old store stays closed because clients may "
+                    "use the new cluster; switch the remaining clients now, or retry with a "
+                    "different --then");
     }
 
     void print_steps(const migration::MigrationState& state, OperationId id) {
@@ -174,7 +182,7 @@ class MigrationCommand {
     // Only the control plane is left to start, unless the source has been put back into use.
     Exit switch_when_done(const migration::MigrationState& state) {
         if (!attendance_) {
-            if (!clients_.is_unfinished() || clients_.is_attended())
+            if (!clients_.is_unfinished() || clients_.is_running())
                 return fail(Exit::refused, "this migration is already complete");
             if (auto noted = clients_.finish_by_hand(); !noted)
                 return fail(Exit::failed, noted.error());
@@ -187,7 +195,7 @@ class MigrationCommand {
                                            "date; migrate into an empty cluster");
         if (auto offered = clients_.offer(); !offered) return fail(Exit::failed, offered.error());
         const auto taken = take_offer();
-        if (!taken) return fail(Exit::failed, taken.error());
+        if (!taken) return fail_with_source_closed();
         return *taken ? Exit::ok : fail(Exit::failed, "--then could not be started; try again");
     }
 
