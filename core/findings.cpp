@@ -1,7 +1,6 @@
 #include "core/findings.hpp"
 
 #include <algorithm>
-#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -17,13 +16,10 @@ namespace quorate {
 namespace {
 
 using std::to_string;
-using Words = std::vector<std::string>;
 
 constexpr const char* waits_for_a_person = "waits for a person";
 
-Words verb_for(const char* verb, Ordinal replica) {
-    return {"quorate", verb, "--replica", to_string(replica.value)};
-}
+StepAction log_of(Ordinal replica) { return {ActionKind::show_log, replica}; }
 
 bool has(const std::vector<Ordinal>& replicas, Ordinal replica) {
     return std::find(replicas.begin(), replicas.end(), replica) != replicas.end();
@@ -45,8 +41,8 @@ Finding work(std::optional<Ordinal> replica, Instant since, std::string what, st
             since,
             std::move(what),
             std::move(doing),
-            "wait; if it takes too long, review the agents' decisions",
-            {"quorate", "explain"}};
+            {"wait; if it takes too long, review the agents' decisions",
+             StepAction{ActionKind::explain}}};
 }
 
 // The step that makes etcd's data usable as it is; empty: none does.
@@ -58,33 +54,21 @@ std::string step_to_mend(const Facts& facts) {
     return {};
 }
 
-constexpr std::string_view or_a_snapshot = "restore a snapshot (quorate up --from)";
-constexpr std::string_view or_a_salvage = "see what can be salvaged; run";
-
 bool has_no_survivor(const Finding& one) {
-    return !one.replica && (one.step.ends_with(or_a_snapshot) || one.step.ends_with(or_a_salvage));
-}
-
-// A volume that cannot be used may still hold more than the newest snapshot.
-void offer_salvage(Finding& found, const Facts& facts) {
-    if (!found.step.ends_with(or_a_snapshot)) return;
-    if (facts.disk && facts.disk->shape == DiskShape::empty) return;
-    found.step.resize(found.step.size() - or_a_snapshot.size());
-    found.step += or_a_salvage;
-    found.command = {"quorate", "recover", "plan"};
+    const NextStep& step = one.next_step;
+    return !one.replica &&
+           (step.is(ActionKind::plan_salvage) || step.is(ActionKind::plan_restore) ||
+            step.is(ActionKind::begin_from_snapshot));
 }
 
 Finding of_parked(const State& state, const Parked& why) {
-    Finding found{Topic::parked,      why.replica,   {},           why.reason,
-                  waits_for_a_person, why.next_step, why.command()};
-    if (!found.command.empty()) found.step.resize(found.step.find("run: ") + 3);
+    Finding found{Topic::parked, why.replica, {}, why.reason, waits_for_a_person, why.next_step};
     if (why.replica) found.since = quiet_since(state.facts, *why.replica);
     if (why.by == ParkedBy::content) found.since = state.alarm.since;
     if (why.by == ParkedBy::space) found.since = state.space.since;
-    offer_salvage(found, state.facts);
-    if (why.next_step == quorum_is_needed_step) {
+    if (why.next_step.advice == quorum_is_needed_step) {
         found.topic = Topic::unusable;
-        if (std::string step = step_to_mend(state.facts); !step.empty()) found.step = step;
+        if (std::string step = step_to_mend(state.facts); !step.empty()) found.next_step = {step};
     }
     if (why.by == ParkedBy::quorum) {
         found.topic = Topic::quorum;
@@ -129,26 +113,26 @@ Finding weighed(Finding offer, const VoterVolumes& volumes) {
                   {},
                   offer.since,
                   "no serving member can be reached",
-                  "keeps all data and waits for a quorum",
-                  ""};
+                  "keeps all data and waits for a quorum"};
     if (volumes.intact.size() >= volumes.needed) {
         found.what += ", but enough data for a quorum is intact on " + named(volumes.intact);
-        found.step = "check that etcd stays up and that the replicas can reach each other";
-        found.command = verb_for("log", volumes.intact.front());
+        found.next_step = {"check that etcd stays up and that the replicas can reach each other",
+                           log_of(volumes.intact.front())};
         return found;
     }
     std::erase_if(left, [&](Ordinal replica) { return replica.value < volumes.desired; });
     if (!left.empty()) {
         found.topic = Topic::quorum;
         found.what += "; a quorum needs " + named(left) + ", but the cluster was scaled down";
-        found.step = "scale up, and wait until the cluster is steady before scaling down again";
-        found.command = {"quorate", "scale",
-                         to_string(std::max_element(left.begin(), left.end())->value + 1)};
+        found.next_step = {
+            "scale up, and wait until the cluster is steady before scaling down again",
+            scale_to(std::max_element(left.begin(), left.end())->value + 1)};
         return found;
     }
     found.what += ", and there is no report from " + named(volumes.silent);
-    found.step = "start or reconnect " + named(volumes.silent) +
-                 "; use `quorate recover plan` only if the volumes are permanently lost";
+    found.next_step = {"start or reconnect " + named(volumes.silent) +
+                           "; only if the volumes are permanently lost, run",
+                       StepAction{ActionKind::plan_recovery}};
     return found;
 }
 
@@ -166,10 +150,10 @@ std::optional<Finding> of_own_etcd(const State& state) {
     const Ordinal self = facts.settings.self;
     const MemberStatus own = last_answer(facts, self);
     const auto trouble = [&](std::string what, std::string doing) {
-        return Finding{Topic::replica,           self,
-                       quiet_since(facts, self), std::move(what),
-                       std::move(doing),         "look for the cause in etcd's log",
-                       verb_for("log", self)};
+        return Finding{
+            Topic::replica,           self,
+            quiet_since(facts, self), std::move(what),
+            std::move(doing),         {"look for the cause in etcd's log", log_of(self)}};
     };
     if (is_ready(state, own)) return std::nullopt;
     if (state.process.failures > 0 && facts.last_exit && !(facts.etcd_running && own.answers)) {
@@ -216,8 +200,8 @@ std::optional<Finding> of_own_replica(const State& state) {
                        quiet_since(facts, self),
                        "its agent cannot read or write the cluster record",
                        "tries again",
-                       "check the agent's access to the API server or to the cluster directory",
-                       verb_for("explain", self)};
+                       {"check the agent's access to the API server or to the cluster directory",
+                        StepAction{ActionKind::explain, self}}};
     if (state.cluster.phase == ClusterPhase::parked && !facts.etcd_running && facts.disk &&
         facts.disk->last == LogPosition{})
         return Finding{Topic::unusable,
@@ -225,7 +209,7 @@ std::optional<Finding> of_own_replica(const State& state) {
                        quiet_since(facts, self),
                        "its volume holds no data",
                        "adds the replica as a learner once the cluster has a quorum",
-                       "check that the volume is mounted"};
+                       {"check that the volume is mounted"}};
     switch (state.replica.phase) {
         case ReplicaPhase::examining:
         case ReplicaPhase::claiming:
@@ -270,8 +254,8 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        member.since,
                        "member " + hex(id) + " belongs to no replica",
                        "removes the member if it is a learner or never starts",
-                       "if you do not need the member, remove it",
-                       {"etcdctl", "member", "remove", hex(id)}};
+                       {"if you do not need the member, remove it",
+                        StepAction{.kind = ActionKind::remove_member, .member = id}}};
     if (replica == facts.settings.self) return std::nullopt;
     if (member.phase == MemberPhase::failed)
         return Finding{Topic::member,
@@ -279,8 +263,7 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        member.since,
                        "its member is lost, or was unresponsive for too long",
                        "replaces the member as soon as that is safe for the quorum",
-                       "wait, or bring the replica back",
-                       {"quorate", "explain"}};
+                       {"wait, or bring the replica back", StepAction{ActionKind::explain}}};
     if (member.phase != MemberPhase::suspect) return std::nullopt;
     if (last_answer(facts, replica).unresolved)
         return Finding{Topic::member,
@@ -288,15 +271,14 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        member.since,
                        "its name does not resolve",
                        "does not replace the member while DNS fails",
-                       "fix DNS"};
+                       {"fix DNS"}};
     return Finding{Topic::member,
                    replica,
                    member.since,
                    "its member is not serving, as seen from " + named({facts.settings.self}),
                    "replaces the member after " +
                        to_string(silence_limit(facts, replica).us / 1'000'000) + " s of downtime",
-                   "wait, or look for the cause in etcd's log",
-                   verb_for("log", replica)};
+                   {"wait, or look for the cause in etcd's log", log_of(replica)}};
 }
 
 std::optional<Finding> of_space(const State& state) {
@@ -339,8 +321,8 @@ std::optional<Finding> of_cluster(const State& state) {
                        facts.none_serves_since.value_or(Instant{}),
                        "no serving member can be reached",
                        "keeps all data and waits for a quorum",
-                       "check that the replicas are running and can reach each other",
-                       verb_for("log", facts.settings.self)};
+                       {"check that the replicas are running and can reach each other",
+                        log_of(facts.settings.self)}};
     const ChangeState& change = state.change;
     if (change.phase == ChangePhase::idle || change.ordinal == no_replica) return std::nullopt;
     return work(change.ordinal, change.since, "its member is being added or removed",
@@ -389,10 +371,10 @@ std::optional<Finding> of_quorum(const std::vector<Diagnosis>& all,
                 one = weighed(std::move(one), *volumes);
             }
             // An agent with an empty volume does not know that others have data to salvage.
-            if (gravest &&
-                std::tuple(one.topic, diagnosis.volumes.has_value(),
-                           one.step.ends_with(or_a_salvage)) <=
-                    std::tuple(gravest->topic, is_weighed, gravest->step.ends_with(or_a_salvage)))
+            if (gravest && std::tuple(one.topic, diagnosis.volumes.has_value(),
+                                      one.next_step.is(ActionKind::plan_salvage)) <=
+                               std::tuple(gravest->topic, is_weighed,
+                                          gravest->next_step.is(ActionKind::plan_salvage)))
                 continue;
             gravest = std::move(one);
             is_weighed = diagnosis.volumes.has_value();
@@ -405,16 +387,23 @@ Finding with_lossless_steps_first(Finding last, const std::vector<Finding>& find
     if (!has_no_survivor(last)) return last;
     SmallMap<std::string, std::vector<Ordinal>> steps;
     for (const Finding& one : findings)
-        if (one.topic == Topic::unusable && one.replica && one.step != quorum_is_needed_step)
-            steps[one.step].push_back(*one.replica);
+        if (one.topic == Topic::unusable && one.replica &&
+            one.next_step.advice != quorum_is_needed_step)
+            steps[one.next_step.advice].push_back(*one.replica);
     std::string first;
     for (const auto& [step, replicas] : steps)
         first += step + " (" + named(replicas) + "); ";
-    if (!first.empty()) last.step = "first " + first + "otherwise " + last.step;
+    if (!first.empty()) last.next_step.advice.insert(0, "first " + first + "otherwise ");
     return last;
 }
 
 }  // namespace
+
+const Finding* first_unready(const std::vector<Finding>& findings) {
+    const auto found = std::find_if(findings.begin(), findings.end(),
+                                    [](const Finding& one) { return !one.unready.empty(); });
+    return found == findings.end() ? nullptr : &*found;
+}
 
 std::string named(std::vector<Ordinal> replicas) {
     std::sort(replicas.begin(), replicas.end());
@@ -434,7 +423,7 @@ Diagnosis diagnose(const State& state) {
     for (const Parked& why : parked_causes(state)) {
         add(of_parked(state, why));
         is_parked = is_parked || why.replica;
-        if (why.by == ParkedBy::quorum && why.command() == Words{"quorate", "recover", "plan"})
+        if (why.by == ParkedBy::quorum && why.next_step.is(ActionKind::plan_recovery))
             diagnosis.volumes = voter_volumes(state);
     }
     // Then every etcd is stopped on purpose.
@@ -480,24 +469,27 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
             if (one.replica == diagnosis.self)
                 add(one);
             else if (serving && is_about_quorum(one))
-                add({Topic::replica, diagnosis.self, one.since,
+                add({Topic::replica,
+                     diagnosis.self,
+                     one.since,
                      "the replica is cut off: other members are serving, but its agent cannot "
                      "reach them",
                      "keeps serving without this replica",
-                     "check the replica's network, DNS and certificates",
-                     verb_for("log", diagnosis.self)});
+                     {"check the replica's network, DNS and certificates",
+                      log_of(diagnosis.self)}});
     }
     for (const Diagnosis& diagnosis : all)
         for (const Finding& one : diagnosis.findings)
             if (!is_about_quorum(one)) add(one);
     for (const Ordinal replica : expected)
         if (!has(answering, replica))
-            findings.push_back({Topic::agent,
-                                replica,
-                                {},
-                                "its agent does not answer",
-                                "waits for the agent",
-                                "if the agent does not come back, look for the cause in its log"});
+            findings.push_back(
+                {Topic::agent,
+                 replica,
+                 {},
+                 "its agent does not answer",
+                 "waits for the agent",
+                 {"if the agent does not come back, look for the cause in its log"}});
     if (!serving)
         if (auto one = of_quorum(all, answering))
             findings.push_back(with_lossless_steps_first(std::move(*one), findings));

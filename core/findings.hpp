@@ -27,14 +27,21 @@ enum class Topic : std::uint8_t {
 
 struct Finding {
     Topic topic = Topic::work;
-    std::optional<Ordinal> replica;  // absent: the whole cluster
-    Instant since;                   // zero: not known
-    std::string what;
-    std::string doing;
-    std::string step;                       // may name other commands, in `backquotes`
-    std::vector<std::string> command = {};  // carries out the step; empty: there is none
+    std::optional<Ordinal> replica = {};  // absent: the whole cluster
+    Instant since = {};                   // wall time; zero: not known
+    std::string what = {};
+    std::string doing = {};  // what Quorate does about it
+    NextStep next_step = {};
+    // Only an agent's health checks set these two. Not empty: the replica is not ready, even if its
+    // etcd answers probes. This is the reason in the pod's condition.
+    std::string unready = {};
+    // etcd has just denied a read that went through a quorum, so it serves its other clients.
+    bool serves_clients = false;
     bool operator==(const Finding&) const = default;
 };
+
+// Null: none of them keeps its replica from being ready.
+const Finding* first_unready(const std::vector<Finding>& findings);
 
 // The voters' volumes that may still hold their data.
 struct VoterVolumes {

@@ -1,27 +1,26 @@
 #include "core/parked.hpp"
 
-#include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
 
 namespace quorate {
+namespace {
 
-std::vector<std::string> Parked::command() const {
-    constexpr std::string_view mark = "run: ";
-    std::vector<std::string> words;
-    std::size_t at = next_step.find(mark);
-    if (at == std::string::npos) return words;
-    at += mark.size();
-    while (at < next_step.size()) {
-        const std::size_t end = std::min(next_step.find(' ', at), next_step.size());
-        words.push_back(next_step.substr(at, end - at));
-        at = end + 1;
+// A volume that cannot be used may still hold more than the newest snapshot.
+void choose_last_resort(NextStep& step, const Facts& facts) {
+    if (!step.is(ActionKind::replace_lost_data)) return;
+    if (!facts.disk || facts.disk->shape != DiskShape::empty) {
+        step.advice += " see what can be salvaged; run";
+        step.action->kind = ActionKind::plan_salvage;
+        return;
     }
-    return words;
+    step.advice += " restore a snapshot";
+    step.action->kind = facts.record ? ActionKind::plan_restore : ActionKind::begin_from_snapshot;
 }
+
+}  // namespace
 
 std::vector<Parked> parked_causes(const State& state) {
     const Facts& facts = state.facts;
@@ -40,28 +39,35 @@ std::vector<Parked> parked_causes(const State& state) {
         causes.push_back({ParkedBy::replica, self, state.replica.reason, state.replica.next_step});
     // When the replica itself can start again, the quorum may be back, so its cause comes first.
     if (state.cluster.phase == ClusterPhase::parked) {
-        const bool first = !causes.empty() && causes.back().next_step == quorum_is_needed_step;
+        const bool first =
+            !causes.empty() && causes.back().next_step.advice == quorum_is_needed_step;
         causes.insert(
             causes.end() - (first ? 1 : 0),
             {ParkedBy::quorum, std::nullopt, state.cluster.reason, state.cluster.next_step});
     }
     if (state.replica.phase == ReplicaPhase::rebuilding && !state.replica.reason.empty())
-        causes.push_back({ParkedBy::rebuild, self, state.replica.reason,
-                          "fix the cause; the rebuild is retried automatically"});
+        causes.push_back({ParkedBy::rebuild,
+                          self,
+                          state.replica.reason,
+                          {"fix the cause; the rebuild is retried automatically"}});
     if (state.rollout.phase == RolloutPhase::parked)
         causes.push_back(
             {ParkedBy::operation, std::nullopt, state.rollout.reason, state.rollout.next_step});
     if (is_unread(state))
-        causes.push_back({ParkedBy::volume, self, why_unread(state), unread_disk_step});
+        causes.push_back({ParkedBy::volume, self, why_unread(state), {unread_disk_step}});
     // The members go on serving, but no agent changes the membership.
     if (!facts.record_unreadable.empty())
-        causes.push_back({ParkedBy::record, std::nullopt,
+        causes.push_back({ParkedBy::record,
+                          std::nullopt,
                           "the cluster record cannot be read: " + facts.record_unreadable,
-                          unreadable_record_step});
+                          {unreadable_record_step}});
     if (!facts.halted_because.empty())
-        causes.push_back({ParkedBy::release, self,
+        causes.push_back({ParkedBy::release,
+                          self,
                           "this agent stopped making decisions: " + facts.halted_because,
-                          unknown_event_step});
+                          {unknown_event_step}});
+    for (Parked& cause : causes)
+        choose_last_resort(cause.next_step, facts);
     return causes;
 }
 

@@ -27,12 +27,8 @@ struct Parked {
     ParkedBy by = ParkedBy::replica;
     std::optional<Ordinal> replica;  // absent: the whole cluster waits
     std::string reason;
-    std::string next_step;
+    NextStep next_step;
     bool operator==(const Parked&) const = default;
-
-    // The command in the next step, word by word: what follows "run: ". Empty: only a person can do
-    // it.
-    std::vector<std::string> command() const;
 };
 
 // All causes that hold now, in the order in which a person should deal with them.

@@ -245,7 +245,7 @@ class Stepping {
     void park() {
         state_.replica.phase = ReplicaPhase::parked;
         state_.replica.reason = state_.facts.halted_because;
-        state_.replica.next_step = "report a bug and attach the journal";
+        state_.replica.next_step = {"report a bug and attach the journal"};
     }
 
     State& state_;

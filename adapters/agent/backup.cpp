@@ -7,6 +7,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/status/prompt.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -214,7 +215,7 @@ BackupReport Backup::report() const {
             .since = {},
             .what = "the backup's settings cannot be read: " + settings_trouble_,
             .doing = is_responsible() ? "goes on with the earlier settings" : "makes no backup",
-            .step = "give the settings again: " + spec_.how_to_change};
+            .next_step = {"give the settings again: " + spec_.how_to_change}};
     if (!settings_ || !settings_->enabled) return report;
     report.store = settings_->store;
     report.continuous = settings_->continuous;
@@ -245,24 +246,25 @@ Finding Backup::problem_of(BackupHealth health) const {
                     .since = progress_.stored_until,
                     .what = "the backup to " + settings_->store,
                     .doing = "keeps trying; until then, new writes exist only on the volumes",
-                    .step = progress_.next_step};
+                    .next_step = {progress_.next_step}};
+    std::string& advice = problem.next_step.advice;
     if (health == BackupHealth::drill_failed) {
         problem.since = {};
         problem.what += " may be unusable: " + progress_.drill_trouble;
         problem.doing = "goes on with the backup and repeats the drill within a day";
-        problem.step = "find out why the restore failed";
+        advice = "find out why the restore failed";
     } else if (health == BackupHealth::failing) {
         problem.what += " fails: " + progress_.trouble;
-        if (problem.step.empty()) problem.step = "correct what this error names";
-        problem.step += "; for another store or new credentials, " + spec_.how_to_change;
+        if (advice.empty()) advice = "correct what this error names";
+        advice += "; for another store or new credentials, " + spec_.how_to_change;
     } else {
         problem.what +=
             " is behind: its program reports no error, so it waits for the store or etcd";
-        problem.step = "check that the store answers, and how fast it takes uploads";
+        advice = "check that the store answers, and how fast it takes uploads";
     }
     if (spec_.details) {
-        problem.step += "; for details";
-        problem.command = spec_.details(*settings_);
+        advice += "; for details";
+        problem.next_step.action = program_action(spec_.details(*settings_));
     }
     return problem;
 }

@@ -6,6 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/peer/signed_report.hpp"
+#include "adapters/status/prompt.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -153,11 +154,12 @@ bool Certificates::etcd_is_refused() const {
            (ca != found_.end() && ca->second.end <= clock::wall());
 }
 
-Problem Certificates::problem() const {
-    Problem problem{.what = warning(),
+Finding Certificates::problem() const {
+    Finding problem{.topic = Topic::replica,
+                    .what = warning(),
                     .doing = "the agent tries to renew the certificates every minute",
-                    .step = "fix this error, then renew the certificates",
-                    .command = {"quorate", "certificates", "rotate"},
+                    .next_step = {"fix this error, then renew the certificates",
+                                  verb_action({"certificates", "rotate"})},
                     .unready = "CertificateExpired"};
     if (const auto peer = found_.find("peer"); peer != found_.end())
         problem.since = peer->second.end;
@@ -165,8 +167,8 @@ Problem Certificates::problem() const {
         problem.what = "certificate ca.crt expired " + utc_text(ca->second.end);
         problem.since = ca->second.end;
         problem.doing = "agents never replace the certificate authority automatically";
-        problem.step = "stop all replicas, replace the CA, and start the replicas again";
-        problem.command.insert(problem.command.end(), {"--authority", "--finish"});
+        problem.next_step = {"stop all replicas, replace the CA, and start the replicas again",
+                             verb_action({"certificates", "rotate", "--authority", "--finish"})};
     }
     return problem;
 }

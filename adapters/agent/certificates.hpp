@@ -18,9 +18,9 @@
 #include "adapters/log/log.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/status/problem.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/findings.hpp"
 
 namespace quorate::agent {
 
@@ -58,7 +58,7 @@ class Certificates {
     // begun.
     std::string unfinished_rotation(const std::vector<std::string>& etcd_trusts) const;
     // The warning as the reason why the replica is not ready. Only if etcd_is_refused().
-    Problem problem() const;
+    Finding problem() const;
 
   private:
     void check();

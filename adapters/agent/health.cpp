@@ -34,7 +34,7 @@ std::filesystem::path missing_in(const std::filesystem::path& member) {
 }
 
 // A problem that lasts keeps the time when it began.
-void note(std::optional<Problem>& slot, Problem problem, Instant since) {
+void note(std::optional<Finding>& slot, Finding problem, Instant since) {
     problem.since = slot && slot->unready == problem.unready ? slot->since : since;
     slot = std::move(problem);
 }
@@ -191,14 +191,14 @@ std::string Health::doubt(const State& state) const {
     return is_slow && running_rollout(state.facts) != nullptr ? "its health check is slow" : "";
 }
 
-std::vector<Problem> Health::problems(const State& state) const {
-    std::vector<Problem> all;
+std::vector<Finding> Health::problems(const State& state) const {
+    std::vector<Finding> all;
     for (const auto* found : {&run_.storage, &run_.connections, &run_.authentication})
         if (*found) all.push_back(**found);
     // Without data, etcd is not restarted: the replica joins as a new member.
     if (!last_exit_ || state.replica.phase == ReplicaPhase::awaiting_admission) return all;
     if (crashes_.is_looping(clock::since_boot())) {
-        Problem& loop = all.emplace_back(*last_exit_);
+        Finding& loop = all.emplace_back(*last_exit_);
         loop.what += " (" + std::to_string(crashes_.crashes()) + " crashes in " +
                      in_whole_seconds(crashes_.lasted()) + ")";
         loop.doing += "; the replica becomes ready after " + in_whole_seconds(crashes_.proof()) +

@@ -13,7 +13,7 @@
 #include "adapters/agent/prober.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/process/usage.hpp"
-#include "adapters/status/problem.hpp"
+#include "core/findings.hpp"
 #include "core/model/state.hpp"
 
 namespace quorate::agent {
@@ -34,7 +34,7 @@ class Health {
     // check that begins after this call counts.
     void check_anew() { ++round_; }
 
-    std::vector<Problem> problems(const State& state) const;
+    std::vector<Finding> problems(const State& state) const;
     // Why the absence of problems proves nothing for now; empty: it does.
     std::string doubt(const State& state) const;
     // When the last full check began that found nothing; wall time. Zero: none for this etcd.
@@ -48,9 +48,9 @@ class Health {
         Instant full_check_at;  // since boot: when the next one is due
         Instant passed_at;
         int failed_connections = 0;  // in a row
-        std::optional<Problem> storage;
-        std::optional<Problem> connections;
-        std::optional<Problem> authentication;
+        std::optional<Finding> storage;
+        std::optional<Finding> connections;
+        std::optional<Finding> authentication;
     };
 
     struct OutOfMemory {
@@ -71,7 +71,7 @@ class Health {
     std::uint64_t oom_kills_before_;
     CrashLoop crashes_;
     Instant first_crash_;  // wall time
-    std::optional<Problem> last_exit_;
+    std::optional<Finding> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     Run run_;
     std::uint64_t round_ = 0;         // counts the calls of check_anew()

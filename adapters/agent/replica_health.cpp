@@ -19,12 +19,12 @@ ReplicaHealth::ReplicaHealth(Loop& loop, const AgentConfig& config, Tasks& tasks
         certificates_.emplace(loop, tasks, *config.certificates, std::move(hooks.certificates));
 }
 
-std::vector<Problem> ReplicaHealth::problems(const State& state) const {
-    std::vector<Problem> all = health_.problems(state);
+std::vector<Finding> ReplicaHealth::problems(const State& state) const {
+    std::vector<Finding> all = health_.problems(state);
     if (!etcd_is_refused()) return all;
     // The certificate is why connections fail, and a restart would not help.
-    std::erase_if(all, [](const Problem& one) { return one.unready == "NoNewConnections"; });
-    all.insert(all.begin(), certificates_->problem());
+    std::erase_if(all, [](const Finding& one) { return one.unready == "NoNewConnections"; });
+    all.insert(all.begin(), certificates_->problem())->replica = config_.self;
     return all;
 }
 
@@ -85,8 +85,8 @@ void ReplicaHealth::follow(const State& state) {
 }
 
 void ReplicaHealth::post_verdict(const State& state) {
-    const std::vector<Problem> all = problems(state);
-    const Problem* unready = first_unready(all);
+    const std::vector<Finding> all = problems(state);
+    const Finding* unready = first_unready(all);
     std::string problem = unready != nullptr ? unready->what : health_.doubt(state);
     if (std::exchange(posted_problem_, problem) != problem)
         post_(HealthChecked{std::move(problem)});

@@ -24,7 +24,7 @@ class ReplicaHealth {
     ReplicaHealth(Loop& loop, const AgentConfig& config, Tasks& tasks, Members& members,
                   const Prober& prober, Hooks hooks);
 
-    std::vector<Problem> problems(const State& state) const;
+    std::vector<Finding> problems(const State& state) const;
     std::map<std::uint32_t, MemberStatus> latest() const;  // newest answers, by ordinal
     MemberStatus own_status() const;
     // `etcd_trusts`: fingerprints of the CAs that etcd was started with. Empty: no warning.

@@ -98,10 +98,9 @@ void Reporter::tick(Instant now) {
                       " s; the agent's timeouts are not affected, but certificate validity may be");
     const StatusExtras known = hooks_.extras();
     auto findings = findings_of(diagnosis_of(hooks_.state(), known.latest));
-    for (const Problem& problem : known.problems)
-        findings.push_back(finding_of(problem, config_.self));
+    findings.insert(findings.end(), known.problems.begin(), known.problems.end());
     if (known.backup.problem) findings.push_back(*known.backup.problem);
-    const Prompt prompt = prompt_of(settings_, config_.paths.volume.parent_path());
+    const Prompt prompt = prompt_of(settings_.home, config_.paths.volume.parent_path());
     for (Notice& notice : announcer_.news(findings, prompt, now)) {
         log_.line(log::Level::warning, notice.text);
         if (const auto notices = place_.notices()) notices->report(std::move(notice));

@@ -44,6 +44,8 @@ std::string way_on(Bytes volume) {
 
 }  // namespace
 
+Bytes claim_for_quota(Bytes quota) { return {quota.value / 2 * 5}; }
+
 Bytes largest_quota(Bytes volume) {
     if (volume < needed_for(least)) return least;
     return {(volume.value - beside.value) / 2};

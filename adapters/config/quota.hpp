@@ -20,6 +20,8 @@ Bytes quota_in_force(const std::vector<std::string>& arguments);
 
 // Two fifths of a volume claim, but at least etcd's default of 2 GiB and at most 8 GiB.
 Bytes quota_of_claim(Bytes claim);
+// The claim of which this quota is two fifths.
+Bytes claim_for_quota(Bytes quota);
 
 struct QuotaChoice {
     std::vector<std::string> arguments;  // for etcd, in addition to the given ones

@@ -122,8 +122,7 @@ struct ParkedReport {
     ParkedBy cause = ParkedBy::replica;
     std::optional<Ordinal> replica = {};  // absent: the whole cluster
     std::string reason = {};
-    std::string next_step = {};
-    std::vector<std::string> command = {};  // that the next step names; empty: none
+    NextStep next_step = {};
 };
 
 struct LastDecision {

@@ -6,12 +6,11 @@
 
 #include "adapters/base/units.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/status/prompt.hpp"
 #include "core/explain.hpp"
 
 namespace quorate::agent::causes {
 namespace {
-
-using Words = std::vector<std::string>;
 
 // etcd keeps so many of its open files from clients [v3.6.16 embed/etcd.go reservedInternalFDNum].
 constexpr std::uint64_t files_reserved = 150;
@@ -32,19 +31,36 @@ std::string for_a_shell(const std::filesystem::path& path) {
 }
 
 // On one machine, `up` starts an agent again that has ended.
-Words restart_command(const AgentConfig& config) {
+ShellWords restart_command(const AgentConfig& config) {
     if (!in_a_pod(config)) return {"kill", std::to_string(::getpid())};
     return {"kubectl", "delete", "pod", pod_of(config), "--namespace", namespace_of(config)};
 }
 
-Problem of_storage(const AgentConfig& config, std::string what, std::string reason) {
-    return {.what = std::move(what),
+Finding of_storage(const AgentConfig& config, std::string what, std::string reason) {
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = std::move(what),
             .doing = "if the member stops serving for " +
                      quorate::to_text(config.policy.unresponsive_after) +
                      ", the other members remove it, provided they have quorum",
-            .step = "check the storage of " + config.paths.volume.string() +
-                    " and the kernel log; the replica recovers when its storage does",
+            .next_step = {"check the storage of " + config.paths.volume.string() +
+                          " and the kernel log; the replica recovers when its storage does"},
             .unready = std::move(reason)};
+}
+
+// Only an OrderedReady rollout waits for this pod. A Parallel one stops another pod at once, and
+// deleting this one too would cost the quorum.
+ShellWords command_to_raise_limit(const AgentConfig& config, const std::string& limit,
+                                  PodManagement policy) {
+    const Prompt prompt = prompt_of(config.home);
+    ShellWords words{"kubectl", "set", "resources", "statefulset", prompt.statefulset};
+    words.insert(words.end(), {"--containers=quorate", "--limits=memory=" + limit});
+    words.insert(words.end(), prompt.flags.begin(), prompt.flags.end());
+    if (policy == PodManagement::parallel) return words;
+    words.emplace_back("&&");
+    for (std::string& word : restart_command(config))
+        words.push_back(std::move(word));
+    return words;
 }
 
 std::string mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
@@ -66,25 +82,27 @@ std::string step_after(const AgentConfig& config, ExitClass exit) {
 
 }  // namespace
 
-Problem agent_is_stuck(const AgentConfig& config) {
+Finding agent_is_stuck(const AgentConfig& config) {
     return of_storage(config, "the agent is stuck, probably because its disk is not responding",
                       "AgentStuck");
 }
 
-Problem disk_hangs(const AgentConfig& config) {
+Finding disk_hangs(const AgentConfig& config) {
     return of_storage(config, "etcd's disk is not responding", "DiskHangs");
 }
 
-Problem disk_fails(const AgentConfig& config, int error) {
+Finding disk_fails(const AgentConfig& config, int error) {
     return of_storage(config,
                       "cannot write to etcd's disk: " + std::generic_category().message(error),
                       "DiskFails");
 }
 
 // The agent does not stop this etcd: if all replicas lost their files, it holds the last copy.
-Problem data_is_gone(const AgentConfig& config, const std::filesystem::path& missing,
+Finding data_is_gone(const AgentConfig& config, const std::filesystem::path& missing,
                      const std::filesystem::path& open_db, bool others_serve) {
-    Problem problem{
+    Finding problem{
+        .topic = Topic::replica,
+        .replica = config.self,
         .what = "etcd is still running, but its data is gone: there is no " + missing.string(),
         .doing = "the agent leaves etcd running, in case it holds the last copy",
         .unready = "DataGone"};
@@ -92,32 +110,37 @@ Problem data_is_gone(const AgentConfig& config, const std::filesystem::path& mis
         open_db.empty() ? "take a snapshot before etcd exits"
                         : "copy " + open_db.string() + " before etcd exits, and restore that file";
     if (others_serve) {
-        problem.step = "if all replicas lost their data, " + rescue +
-                       "; otherwise restart this replica, which then gets the data from the others";
-        problem.command = restart_command(config);
+        problem.next_step.advice =
+            "if all replicas lost their data, " + rescue +
+            "; otherwise restart this replica, which then gets the data from the others";
+        problem.next_step.action = program_action(restart_command(config));
         return problem;
     }
-    problem.step = rescue;
-    if (!open_db.empty() && !in_a_pod(config)) problem.command = {"cp", open_db, "rescued.db"};
+    problem.next_step.advice = rescue;
+    if (!open_db.empty() && !in_a_pod(config))
+        problem.next_step.action = program_action({"cp", open_db, "rescued.db"});
     return problem;
 }
 
-Problem no_new_connections(const AgentConfig& config, const std::string& error,
+Finding no_new_connections(const AgentConfig& config, const std::string& error,
                            process::OpenFiles files) {
     const bool used_up = files.allowed > 0 && files.used + files_reserved >= files.allowed;
-    return {.what = "etcd accepts no new connections: " +
-                    (used_up ? "clients have used up its limit of " +
-                                   std::to_string(files.allowed) + " open files"
-                             : error),
-            .doing = "open connections still work; the agent keeps trying to open a new one",
-            .step = used_up ? "stop the client that leaks connections, or restart the replica to "
-                              "close them all"
-                            : "check the certificates, then restart the replica",
-            .command = restart_command(config),
-            .unready = "NoNewConnections"};
+    return {
+        .topic = Topic::replica,
+        .replica = config.self,
+        .what = "etcd accepts no new connections: " +
+                (used_up ? "clients have used up its limit of " + std::to_string(files.allowed) +
+                               " open files"
+                         : error),
+        .doing = "open connections still work; the agent keeps trying to open a new one",
+        .next_step = {used_up ? "stop the client that leaks connections, or restart the replica to "
+                                "close them all"
+                              : "check the certificates, then restart the replica",
+                      program_action(restart_command(config))},
+        .unready = "NoNewConnections"};
 }
 
-Problem agents_are_refused(const AgentConfig& config) {
+Finding agents_are_refused(const AgentConfig& config) {
     const std::string etcdctl =
         (in_a_pod(config) ? "kubectl exec -it " + pod_of(config) + " --namespace " +
                                 namespace_of(config) + " -- "
@@ -129,26 +152,31 @@ Problem agents_are_refused(const AgentConfig& config) {
                                                 etcdctl + "user grant-role " + user + " root"
                                           : etcdctl + "auth disable";
     const machine::Layout layout(config.paths.pki.parent_path());
-    return {
-        .what = "etcd authentication rejects the agents",
-        .doing = "members keep serving, but none can be added or replaced",
-        .step = config.tls ? "give the etcd user " + user + " the root role"
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = "etcd authentication rejects the agents",
+            .doing = "members keep serving, but none can be added or replaced",
+            .next_step = {
+                config.tls ? "give the etcd user " + user + " the root role"
                            : "turn authentication off: without TLS, agents cannot log in",
-        .command = {in_a_pod(config) ? script
-                                     : ". " + for_a_shell(layout.client_env()) + "; " + script}};
+                program_action({in_a_pod(config)
+                                    ? script
+                                    : ". " + for_a_shell(layout.client_env()) + "; " + script})}};
 }
 
-Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
+Finding out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
                       PodManagement policy) {
-    Problem problem{.what = "the kernel killed etcd for lack of memory",
+    Finding problem{.topic = Topic::replica,
+                    .replica = config.self,
+                    .what = "the kernel killed etcd for lack of memory",
                     .doing = "the agent restarts etcd"};
     const std::uint64_t allowed = limit ? limit->allowed.value : 0;
     const std::uint64_t peak = limit ? limit->peak.value : 0;
     const std::string resources = "controlPlane.statefulSet.resources.";
     if (!limit || (peak != 0 && peak < allowed / 10 * 9)) {
         problem.what += ": the machine ran out of memory";
-        problem.step = in_a_pod(config) ? "raise " + resources + "requests.memory"
-                                        : "free up memory on this machine, or add more";
+        problem.next_step.advice = in_a_pod(config) ? "raise " + resources + "requests.memory"
+                                                    : "free up memory on this machine, or add more";
         return problem;
     }
     problem.what += in_a_pod(config) ? ": the container " : ": its cgroup ";
@@ -156,34 +184,23 @@ Problem out_of_memory(const AgentConfig& config, const std::optional<process::Me
     problem.what += mebibytes(allowed) + " MiB";
     const std::string twice = mebibytes(allowed * 2);
     if (in_a_pod(config)) {
-        problem.step = "raise the limit now, and keep it in your Helm values (" + resources +
-                       "limits.memory=" + twice + "Mi)";
-        problem.command = {"kubectl",
-                           "set",
-                           "resources",
-                           "statefulset",
-                           config.home.substr(config.home.find('/') + 1),
-                           "--containers=quorate",
-                           "--limits=memory=" + twice + "Mi",
-                           "--namespace",
-                           namespace_of(config)};
-        // Only an OrderedReady rollout waits for this pod. A Parallel one stops another pod at
-        // once, and deleting this one too would cost the quorum.
-        if (policy == PodManagement::parallel) return problem;
-        problem.command.emplace_back("&&");
-        for (std::string& word : restart_command(config))
-            problem.command.push_back(std::move(word));
+        problem.next_step = {"raise the limit now, and keep it in your Helm values (" + resources +
+                                 "limits.memory=" + twice + "Mi)",
+                             program_action(command_to_raise_limit(config, twice + "Mi", policy))};
         return problem;
     }
-    problem.step = "raise the limit to " + twice + " MiB or more (MemoryMax in a systemd unit)";
-    problem.command = {"echo", twice + "M", ">", for_a_shell(limit->file)};
+    problem.next_step = {
+        "raise the limit to " + twice + " MiB or more (MemoryMax in a systemd unit)",
+        program_action({"echo", twice + "M", ">", for_a_shell(limit->file)})};
     return problem;
 }
 
-Problem etcd_exited(const AgentConfig& config, const ChildExit& exit) {
-    return {.what = explain(Observation{EtcdExited{exit}}),
+Finding etcd_exited(const AgentConfig& config, const ChildExit& exit) {
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = explain(Observation{EtcdExited{exit}}),
             .doing = "the agent checks the volume and restarts etcd",
-            .step = step_after(config, exit.exit_class)};
+            .next_step = {step_after(config, exit.exit_class)}};
 }
 
 }  // namespace quorate::agent::causes

@@ -7,22 +7,22 @@
 
 #include "adapters/config/agent_config.hpp"
 #include "adapters/process/usage.hpp"
-#include "adapters/status/problem.hpp"
+#include "core/findings.hpp"
 #include "core/model/child.hpp"
 
 namespace quorate::agent::causes {
 
-Problem agent_is_stuck(const AgentConfig& config);
-Problem disk_hangs(const AgentConfig& config);
-Problem disk_fails(const AgentConfig& config, int error);
+Finding agent_is_stuck(const AgentConfig& config);
+Finding disk_hangs(const AgentConfig& config);
+Finding disk_fails(const AgentConfig& config, int error);
 // `open_db`: where the deleted database can still be read; may be empty.
-Problem data_is_gone(const AgentConfig& config, const std::filesystem::path& missing,
+Finding data_is_gone(const AgentConfig& config, const std::filesystem::path& missing,
                      const std::filesystem::path& open_db, bool others_serve);
-Problem no_new_connections(const AgentConfig& config, const std::string& error,
+Finding no_new_connections(const AgentConfig& config, const std::string& error,
                            process::OpenFiles files);
-Problem agents_are_refused(const AgentConfig& config);
-Problem out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
+Finding agents_are_refused(const AgentConfig& config);
+Finding out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
                       PodManagement policy);
-Problem etcd_exited(const AgentConfig& config, const ChildExit& exit);
+Finding etcd_exited(const AgentConfig& config, const ChildExit& exit);
 
 }  // namespace quorate::agent::causes

@@ -58,7 +58,7 @@ std::string line_about(std::optional<Ordinal> replica, const State& state, const
         one.what += detail;
         const bool is_of_quorum = one.topic == Topic::quorum || one.topic == Topic::outage;
         if (replica ? one.replica == replica && one.topic != Topic::work : is_of_quorum)
-            otherwise = one_line_of(one, prompt_of(state.facts.settings));
+            otherwise = one_line_of(one, prompt_of(state.facts.settings.home));
     }
     return otherwise;
 }
@@ -66,9 +66,8 @@ std::string line_about(std::optional<Ordinal> replica, const State& state, const
 Condition member(const State& state, const ConditionExtras& extras) {
     const Settings& settings = state.facts.settings;
     const MemberStatus own = answer_of(extras.latest, settings.self);
-    if (const Problem* problem = first_unready(extras.problems))
-        return no_member(problem->unready,
-                         one_line_of(finding_of(*problem, settings.self), prompt_of(settings)));
+    if (const Finding* problem = first_unready(extras.problems))
+        return no_member(problem->unready, one_line_of(*problem, prompt_of(settings.home)));
     if (is_ready(state, own)) {
         const std::string awaited = deferred_stop_waits_for(state.facts);
         return {"Member", Status::yes, "Voter",

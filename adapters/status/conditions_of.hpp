@@ -13,7 +13,7 @@
 
 #include "adapters/base/conditions.hpp"
 #include "adapters/status/control_plane_report.hpp"
-#include "adapters/status/problem.hpp"
+#include "core/findings.hpp"
 #include "core/model/decision.hpp"
 #include "core/model/state.hpp"
 
@@ -24,7 +24,7 @@ struct ConditionExtras {
     std::map<std::uint32_t, MemberStatus> latest = {};  // newest answers, by ordinal
     std::string last_step = {};                         // of the replica, as step_in() says it
     std::optional<ControlPlaneReport> control_plane = {};
-    std::vector<Problem> problems = {};
+    std::vector<Finding> problems = {};
 };
 
 std::vector<Condition> conditions_of(const State& state, const ConditionExtras& extras);

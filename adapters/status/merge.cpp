@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "adapters/base/wording.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate::agent {
@@ -128,17 +129,19 @@ void add_blocked_writes(std::vector<Finding>& findings, const MemberReports& mem
                          std::to_string(voters) + " voters can write to disk, and a quorum needs " +
                          std::to_string(quorate::quorum(voters)),
                      "keeps all data and waits for the disks",
-                     "check the storage of " + named(stalled)});
+                     {"check the storage of " + named(stalled)}});
 }
 
 // A single agent offers a rebuild, or a restore, without knowing what the other volumes hold.
 void reconsider_rebuild(std::optional<ParkedReport>& parked, const std::vector<Finding>& findings) {
     if (!parked || parked->replica) return;
-    const std::vector<std::string> recover{"quorate", "recover", "plan"};
-    const bool offers = parked->command == recover;
+    const auto plans = [](const NextStep& step) {
+        return step.is(ActionKind::plan_recovery) || step.is(ActionKind::plan_salvage);
+    };
+    const bool offers = plans(parked->next_step);
     for (const Finding& one : findings)
-        if (is_outage(one) && (offers || one.command == recover))
-            parked = {parked->cause, {}, one.what, next_step_of(one, {}), one.command};
+        if (is_outage(one) && (offers || (one.topic == Topic::quorum && plans(one.next_step))))
+            parked = {parked->cause, {}, one.what, one.next_step};
 }
 
 bool any_says(const Answers& answers, Phase phase) {
@@ -247,7 +250,28 @@ void add_backup(ClusterStatus& status, const Answers& answers) {
         status.problems.insert(status.problems.begin(), *problem);
 }
 
+// The core can only say that some snapshot would help. An agent's report names the backup. Content
+// that differs needs a snapshot of a certain member instead.
+void name_backup(ClusterStatus& status) {
+    const BackupReport& backup = status.backup;
+    if (backup.store.empty() || (status.parked && status.parked->cause == ParkedBy::content))
+        return;
+    ShellWords source{as_word(backup.store)};
+    if (backup.encrypted) source.insert(source.end(), {"--identity", "PRIVATE-KEY-FILE"});
+    for (NextStep* step : next_steps_in(status))
+        if (step->is(ActionKind::plan_restore) || step->is(ActionKind::begin_from_snapshot))
+            step->action->arguments = source;
+}
+
 }  // namespace
+
+std::vector<NextStep*> next_steps_in(ClusterStatus& status) {
+    std::vector<NextStep*> steps;
+    if (status.parked) steps.push_back(&status.parked->next_step);
+    for (Finding& problem : status.problems)
+        steps.push_back(&problem.next_step);
+    return steps;
+}
 
 std::optional<Ordinal> lease_holder_in(const Answers& answers) {
     const auto ordinal_of = [](const AgentStatus& one) { return one.self.ordinal; };
@@ -286,6 +310,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     reconsider_rebuild(status.parked, status.problems);
     add_blocked_writes(status.problems, status.members);
     add_backup(status, answers);
+    name_backup(status);
     status.phase = phase_of(known, status, view, answers);
     return status;
 }

@@ -58,6 +58,9 @@ std::optional<Ordinal> lease_holder_in(const std::vector<AgentStatus>& answers);
 
 ClusterStatus merge(const Known& known, const std::vector<AgentStatus>& answers);
 
+// Those of `parked` and of the problems, for a place that knows more than the agents do.
+std::vector<NextStep*> next_steps_in(ClusterStatus& status);
+
 // nullptr: none runs.
 const OperationReport* running_operation(const ClusterStatus& status);
 

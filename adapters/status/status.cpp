@@ -99,8 +99,8 @@ std::optional<ParkedReport> parked_report(const State& state, const StatusExtras
     if (!why) return std::nullopt;
     const std::string dns =
         why->by == ParkedBy::quorum ? unresolved_step(state.facts, extras.latest) : std::string();
-    if (!dns.empty()) return ParkedReport{why->by, why->replica, why->reason, dns};
-    return ParkedReport{why->by, why->replica, why->reason, why->next_step, why->command()};
+    if (!dns.empty()) return ParkedReport{why->by, why->replica, why->reason, {dns}};
+    return ParkedReport{why->by, why->replica, why->reason, why->next_step};
 }
 
 // The evidence that destructive rules could use at present (S12).
@@ -133,7 +133,8 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .control_plane = extras.control_plane,
         .etcd_failures = state.process.failures,
         .etcd_trusts = extras.etcd_trusts,
-        .denies_agent = std::ranges::any_of(extras.problems, &Problem::serves_clients),
+        .problems = extras.problems,
+        .denies_agent = std::ranges::any_of(extras.problems, &Finding::serves_clients),
         .disk_stalls = extras.disk_stalls,
         .stop_waits_for = deferred_stop_waits_for(facts),
         .refusal = state.request.refusal,
@@ -144,8 +145,6 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
     // A requested stop is no failure.
     if (!facts.etcd_running && facts.last_exit && state.process.failures > 0)
         report.etcd_exit = explain(Observation{EtcdExited{*facts.last_exit}});
-    for (const Problem& problem : extras.problems)
-        report.problems.push_back(finding_of(problem, facts.settings.self));
     return report;
 }
 

@@ -10,7 +10,7 @@
 #include "adapters/api/explained.hpp"
 #include "adapters/seed/former_data.hpp"
 #include "adapters/status/agent_status.hpp"
-#include "adapters/status/problem.hpp"
+#include "core/findings.hpp"
 #include "core/model/state.hpp"
 
 namespace quorate::agent {
@@ -26,7 +26,7 @@ struct StatusExtras {
     std::optional<api::Explained> last_decision = {};
     FormerData former_data = {};
     BackupReport backup = {};
-    std::vector<Problem> problems = {};
+    std::vector<Finding> problems = {};
     Instant checked = {};      // Health::passed_at
     bool is_stuck = false;     // the agent; the state is that of its last step
     bool disk_stalls = false;  // a write to etcd's disk has not ended in time

@@ -59,6 +59,18 @@ struct JsonFields<OperationReport> {
 };
 
 template <>
+struct JsonFields<StepAction> {
+    static void of(auto& field, auto& x) {
+        field("kind", x.kind);
+        field("replica", x.replica);
+        field("replicas", x.replicas);
+        field("member_id", x.member);
+        field("quota_bytes", x.quota);
+        field("arguments", x.arguments);
+    }
+};
+
+template <>
 struct JsonFields<Finding> {
     static void of(auto& field, auto& x) {
         field("topic", x.topic);
@@ -66,8 +78,8 @@ struct JsonFields<Finding> {
         field("since_us", x.since);
         field("what", x.what);
         field("doing", x.doing);
-        field("step", x.step);
-        field("command", x.command);
+        field("step", x.next_step.advice);
+        field("action", x.next_step.action);
     }
 };
 
@@ -226,8 +238,8 @@ struct JsonFields<ParkedReport> {
         field("cause", x.cause);
         field("replica", x.replica);
         field("reason", x.reason);
-        field("next_step", x.next_step);
-        field("command", x.command);
+        field("step", x.next_step.advice);
+        field("action", x.next_step.action);
     }
 };
 
@@ -365,6 +377,19 @@ bool is_plausible(const AgentStatus& status) {
            status.view.desired.value_or(0) <= desired_count_max;
 }
 
+// A person gets the command in place of the action that agents report.
+void add_command(nlohmann::json& json, const NextStep& step, const Prompt& prompt) {
+    json.erase("action");
+    json["next_step"] = spell(prompt, step);
+    json["command"] = step.action ? command_of(prompt, *step.action) : ShellWords();
+}
+
+void add_commands(nlohmann::json& list, const std::vector<Finding>& findings,
+                  const Prompt& prompt) {
+    for (std::size_t i = 0; i < findings.size(); ++i)
+        add_command(list[i], findings[i].next_step, prompt);
+}
+
 }  // namespace
 
 std::string request_text(Operation request) {
@@ -412,10 +437,13 @@ std::vector<AgentStatus> statuses_in(std::string_view text) {
 
 nlohmann::json json_of(const ClusterStatus& status) {
     nlohmann::json json = encoded(status);
-    for (std::size_t i = 0; i < status.problems.size(); ++i)
-        json["problems"][i]["next_step"] = next_step_of(status.problems[i], status.prompt);
+    if (status.parked) add_command(json["parked"], status.parked->next_step, status.prompt);
+    add_commands(json["problems"], status.problems, status.prompt);
+    for (std::size_t i = 0; i < status.members.size(); ++i)
+        if (const auto& own = status.members[i].agent)
+            add_commands(json["members"][i]["problems"], own->problems, status.prompt);
     if (status.operation && status.operation->can_be_cancelled)
-        json["operation"]["cancel"] = typed_at(status.prompt, {"quorate", "abort"});
+        json["operation"]["cancel"] = command_line(status.prompt, {ActionKind::abort_operation});
     nlohmann::json& backup = json["backup"] = backup_json(status.backup);
     backup.erase("running");
     backup["replica"] = encoded(status.backup_replica);

@@ -128,16 +128,16 @@ bool ordered_survivor_is_scaled_away(const State& state) {
            facts.record->rebuild->survivor.value >= facts.desired->replicas;
 }
 
-struct Notice {
+struct Cause {
     std::string reason;
-    std::string next_step;
+    NextStep next_step;
 };
-Notice notice_of_loss(const State& state) {
+Cause cause_of_loss(const State& state) {
     const auto plan = recovery_plan(state);
     if (!plan)
         return {"quorum is lost and no replica has reported a usable volume",
-                "bring back a replica that was part of the last quorum, or restore a snapshot "
-                "(quorate up --from)"};
+                {"bring back a replica that was part of the last quorum, or",
+                 StepAction{ActionKind::replace_lost_data}}};
     const Survivor& best = plan->survivors.front();
     const std::string why = "quorum is lost; best survivor is replica " +
                             std::to_string(best.ordinal.value) + " at term " +
@@ -145,30 +145,32 @@ Notice notice_of_loss(const State& state) {
                             std::to_string(best.position.index.value);
     if (survivor_is_scaled_away(*plan, *state.facts.desired))
         return {why + "; that replica was removed by a scale-down",
-                "bring that replica back first; run: quorate scale " +
-                    std::to_string(best.ordinal.value + 1)};
+                {"bring that replica back first; run", scale_to(best.ordinal.value + 1)}};
     if (const auto further = replica_beyond(state.facts, best))
         return {why + "; replica " + std::to_string(further->value) +
                     " has a longer log and is running, but not serving",
-                "wait for the agent of the replica with the longer log, or stop that replica"};
+                {"wait for the agent of the replica with the longer log, or stop that replica"}};
+    const StepAction recover{ActionKind::plan_recovery};
     if (is_copy(state.facts))
         return {why + "; this cluster is a copy of " + state.facts.record->home,
-                "to turn the copy into a separate cluster, run: quorate recover plan"};
+                {"to turn the copy into a separate cluster, run", recover}};
     if (state.facts.approved_token && *state.facts.approved_token != plan->token)
         return {why + "; the current recovery plan is not the one that was approved",
-                "review the new plan; run: quorate recover plan"};
-    return {why, "bring the lost replicas' volumes back, or run: quorate recover plan"};
+                {"review the new plan; run", recover}};
+    return {why, {"bring the lost replicas' volumes back, or run", recover}};
 }
-Notice notice_of_order(const State& state) {
+Cause cause_of_order(const State& state) {
     const Ordinal survivor = state.facts.record->rebuild->survivor;
     return {"a rebuild from replica " + std::to_string(survivor.value) +
                 " is pending, but that replica was scaled down",
-            "bring that replica back; run: quorate scale " + std::to_string(survivor.value + 1)};
+            {"bring that replica back; run", scale_to(survivor.value + 1)}};
 }
-Notice notice(const State& state) {
-    return rebuild_is_ordered(state) ? notice_of_order(state) : notice_of_loss(state);
+Cause cause_to_park(const State& state) {
+    return rebuild_is_ordered(state) ? cause_of_order(state) : cause_of_loss(state);
 }
-bool notice_is_outdated(const State& state) { return notice(state).reason != state.cluster.reason; }
+bool notice_is_outdated(const State& state) {
+    return cause_to_park(state).reason != state.cluster.reason;
+}
 bool order_waits_for_survivor(const State& state) {
     return ordered_survivor_is_scaled_away(state) && !notice_is_outdated(state);
 }
@@ -176,7 +178,7 @@ bool order_waits_for_survivor(const State& state) {
 void enter(const State& state, Turn<ClusterState>& turn) {
     if (turn.next.phase != state.cluster.phase) turn.next.since = state.now;
     turn.next.reason.clear();
-    turn.next.next_step.clear();
+    turn.next.next_step = {};
 }
 // A store that cannot be reached may refuse at once, so the next write waits (S21).
 void write(const State& state, Turn<ClusterState>& turn, ClusterRecord record) {
@@ -191,7 +193,7 @@ void order_rebuild(const State& state, Turn<ClusterState>& turn) {
 }
 void park(const State& state, Turn<ClusterState>& turn) {
     enter(state, turn);
-    Notice why = notice(state);
+    Cause why = cause_to_park(state);
     turn.next.reason = std::move(why.reason);
     turn.next.next_step = std::move(why.next_step);
 }

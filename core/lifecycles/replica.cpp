@@ -223,7 +223,7 @@ void write(const State& state, ReplicaTurn& turn, ClusterRecord record) {
 void start_over(const State&, ReplicaTurn& turn) {
     turn.next.retry_at = Instant{};
     turn.next.reason.clear();
-    turn.next.next_step.clear();
+    turn.next.next_step = {};
 }
 void examine(const View& view, ReplicaTurn& turn) { ask(view.state, turn, ExamineDisk{}); }
 void record_empty_volume(const State& state, ReplicaTurn& turn) {

@@ -148,11 +148,12 @@ bool installation_is_due(const State& state) {
 std::string seed_of(const State& state) {
     return "replica " + std::to_string(running_restore(state.facts)->seed.value);
 }
-std::string step_to_finish(const State& state) {
+NextStep step_to_finish(const State& state) {
     if (!seed_is_scaled_away(state.facts))
-        return "start or repair that replica; to use the old data again, run: quorate abort";
-    return "bring that replica back, or abort the restore; run: quorate scale " +
-           std::to_string(running_restore(state.facts)->seed.value + 1);
+        return {"start or repair that replica; to use the old data again, run",
+                StepAction{ActionKind::abort_operation}};
+    return {"bring that replica back, or abort the restore; run",
+            scale_to(running_restore(state.facts)->seed.value + 1)};
 }
 bool reason_is_gone(const State& state) {
     return !etcd_is_to_stop(state) || !restore_is_committed(state) ||
@@ -176,7 +177,7 @@ void name_it(const State& state, RestoreTurn& turn) {
 void forget(const State&, RestoreTurn& turn) {
     turn.next.retry_at = Instant{};
     turn.next.reason.clear();
-    turn.next.next_step.clear();
+    turn.next.next_step = {};
 }
 void prepare_data(const State& state, RestoreTurn& turn) {
     const Facts& facts = state.facts;

@@ -33,8 +33,10 @@ std::string start_failure(const State& state) {
     if (!facts.settings.generation_failure.empty()) return facts.settings.generation_failure;
     if (state.replica.phase == ReplicaPhase::parked) {
         // The replica no longer shows this once it is back on its former configuration.
-        const std::string& step = state.replica.next_step;
-        return state.replica.reason + (step.empty() ? "" : " (next step: " + step + ")");
+        // A step with an action is about the volume, and the replica goes on to show it.
+        const NextStep& step = state.replica.next_step;
+        if (step.advice.empty() || step.action) return state.replica.reason;
+        return state.replica.reason + " (next step: " + step.advice + ")";
     }
     if (state.process.failures < failed_starts_max) return {};
     if (!facts.last_exit) return "etcd cannot be started";
@@ -119,7 +121,7 @@ void name_it(const State& state, RolloutTurn& turn) {
 }
 void forget(const State&, RolloutTurn& turn) {
     turn.next.reason.clear();
-    turn.next.next_step.clear();
+    turn.next.next_step = {};
 }
 void revert(const State& state, RolloutTurn& turn, Ordinal replica, const std::string& why) {
     turn.detail = why;
@@ -160,7 +162,8 @@ void finish(const State& state, RolloutTurn& turn) {
 }
 void park(const State& state, RolloutTurn& turn) {
     turn.next.reason = turn.detail = why_stuck(state);
-    turn.next.next_step = "repair that replica, and the restart goes on; or run: quorate abort";
+    turn.next.next_step = {"repair that replica, and the restart goes on; or run",
+                           StepAction{ActionKind::abort_operation}};
 }
 
 using namespace lifecycle;

@@ -135,10 +135,11 @@ void park(const State& state, Turn<SpaceState>& turn) {
     turn.detail = turn.next.reason = "the database is full: " + in_mib(largest) + " of " +
                                      in_mib(quota_of(state.facts.settings)) +
                                      " are in use after compaction";
-    turn.next.next_step =
+    const Bytes doubled{(quota_of(state.facts.settings).value >> 20) * 2 << 20};
+    turn.next.next_step = {
         "delete unneeded keys and compact (etcdctl del, etcdctl compaction), or, for a larger "
-        "quota, run: quorate set quota=" +
-        std::to_string((quota_of(state.facts.settings).value >> 20) * 2) + "MiB";
+        "quota, run",
+        StepAction{.kind = ActionKind::set_quota, .quota = doubled}};
 }
 
 using namespace lifecycle;

@@ -81,7 +81,7 @@ struct Rule {
 
     // Parks, with the reason and the next step for a person.
     constexpr Rule(RuleId rule, Phase from, Condition holds, Phase parked, std::string_view reason,
-                   std::string_view step)
+                   FixedStep step)
         : Rule(rule, from, holds, Action(), parked, reason) {
         next_step = step;
     }
@@ -99,7 +99,7 @@ struct Rule {
     Action act;
     Phase then;
     std::string_view because;
-    std::string_view next_step;
+    FixedStep next_step;
     bool waits = false;
     bool has_proviso = false;
 };
@@ -140,9 +140,9 @@ template <class R>
 void act(const R& rule, const typename R::View& view, Turn<typename R::Data>& turn) {
     if (rule.act) rule.act(view, turn);
     if constexpr (requires { turn.next.next_step; }) {
-        if (rule.next_step.empty()) return;
+        if (rule.next_step.advice.empty()) return;
         turn.next.reason = turn.detail = rule.because;
-        turn.next.next_step = rule.next_step;
+        turn.next.next_step = rule.next_step.made();
     }
 }
 template <class View, class Data>
@@ -224,14 +224,15 @@ std::optional<Turn<Data>> first_matching_rule(const View& view, const Data& data
 template <const auto& Rules, std::size_t Index>
 struct InWords {
     static constexpr auto rule = Rules[Index];
-    static constexpr RuleText text{
-        rule.id == RuleId{} ? std::optional<RuleId>() : rule.id,
-        enumerator<decltype(rule.phase), rule.phase>(),
-        function_name<rule.when.of_view, rule.when.of_state>(),
-        function_name<rule.provided.of_view, rule.provided.of_state>(),
-        rule.next_step.empty() ? function_name<rule.act.of_view, rule.act.of_state>() : "park",
-        enumerator<decltype(rule.then), rule.then>(),
-        rule.because};
+    static constexpr RuleText text{rule.id == RuleId{} ? std::optional<RuleId>() : rule.id,
+                                   enumerator<decltype(rule.phase), rule.phase>(),
+                                   function_name<rule.when.of_view, rule.when.of_state>(),
+                                   function_name<rule.provided.of_view, rule.provided.of_state>(),
+                                   rule.next_step.advice.empty()
+                                       ? function_name<rule.act.of_view, rule.act.of_state>()
+                                       : "park",
+                                   enumerator<decltype(rule.then), rule.then>(),
+                                   rule.because};
 };
 template <const auto& Rules>
 inline constexpr auto texts = []<std::size_t... Index>(std::index_sequence<Index...>) {

@@ -467,12 +467,12 @@ bool majority_went_back(const Case& volume) {
 struct Row {
     bool (*when)(const Case&);
     Say* say;
-    const char* next_step;
+    FixedStep next_step;
     VolumeRowText text;
 };
 template <auto when>
 constexpr Row row(RuleId id, VolumeVerdict verdict, const char* because, Say* say = nothing_more,
-                  const char* next_step = "") {
+                  FixedStep next_step = "") {
     return {[](const Case& volume) { return when(volume); },
             say,
             next_step,
@@ -485,13 +485,12 @@ constexpr Row waits(const char* because) {
 }
 // Only a person can decide.
 template <auto when>
-constexpr Row parks(RuleId id, const char* because, const char* next_step,
-                    Say* say = nothing_more) {
+constexpr Row parks(RuleId id, const char* because, FixedStep next_step, Say* say = nothing_more) {
     return row<when>(id, park, because, say, next_step);
 }
 
-constexpr const char* restore_last_copy =
-    "put this replica's latest data back on the volume, or restore a snapshot (quorate up --from)";
+constexpr FixedStep restore_last_copy{"put this replica's latest data back on the volume, or",
+                                      ActionKind::replace_lost_data};
 
 // clang-format off
 constexpr std::array table{
@@ -528,7 +527,7 @@ constexpr std::array table{
     row  <another_is_survivor>             (X15, stay_idle, "the cluster is being rebuilt from another replica; etcd stays stopped"),
 
     parks<belongs_elsewhere>               (X32, "this is a copy of a cluster that may still be running elsewhere; the copy's members are not started",
-                                                 "to turn the copy into a separate cluster, run: quorate recover plan", both_homes),
+                                                 {"to turn the copy into a separate cluster, run", ActionKind::plan_recovery}, both_homes),
 
     waits<withdrawal_cannot_be_recorded>   ("the record cannot be written right now"),
     row  <data_is_back>                    (X31, withdraw_request, "the volume's data is back; withdraws the request to join"),
@@ -544,7 +543,7 @@ constexpr std::array table{
     parks<another_agent_knows_a_cluster>   (X21, "no cluster record found, but another agent knows of an existing cluster",
                                                  "wait for that replica to restore the record, or move its data away if you intend to create a new cluster", known_cluster),
     parks<volume_belongs_to_a_cluster>     (X36, "this volume belongs to a cluster whose record is missing",
-                                                 "wait for a replica with data to restore the record; if none has data, restore a snapshot (quorate up --from)", cluster_of_volume),
+                                                 {"wait for a replica with data to restore the record; if none has data,", ActionKind::replace_lost_data}, cluster_of_volume),
     waits<founding_cannot_be_recorded>     ("the record cannot be written right now"),
     row  <cluster_may_be_founded>          (X22, report_empty, "there is no cluster yet; writes to the record that this volume is empty"),
     parks<data_has_no_record>              (X23, "there is etcd data on this volume but no cluster record",
@@ -599,7 +598,7 @@ VolumeFinding first_of(const Rows& rows, const Case& volume) {
     if (finding.verdict == park) {
         finding.reason = row.text.because;
         if (!finding.detail.empty()) finding.reason += ": " + finding.detail;
-        finding.next_step = row.next_step;
+        finding.next_step = row.next_step.made();
     }
     return finding;
 }
@@ -651,7 +650,7 @@ VolumeFinding judge_volume(const State& state) {
     return {.verdict = park,
             .rule = gate->rule,
             .reason = gate->why,
-            .next_step = gate->next_step,
+            .next_step = {gate->next_step},
             .detail = gate->why};
 }
 

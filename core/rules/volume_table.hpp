@@ -36,8 +36,8 @@ struct VolumeFinding {
     // park: the whole reason, for a person. set_aside and ask_admission: a name such as
     // "rolled-back", which becomes part of the name under which the data is kept.
     std::string reason = {};
-    std::string next_step = {};  // park
-    std::string detail = {};     // the fact that decided it, beyond the reason of the rule
+    NextStep next_step = {};  // park
+    std::string detail = {};  // the fact that decided it, beyond the reason of the rule
 };
 
 VolumeFinding judge_volume(const State& state);

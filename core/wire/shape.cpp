@@ -35,7 +35,7 @@ constexpr bool is_one_of = (std::is_same_v<T, Ts> || ...);
 // These structs have no message of their own: their fields are part of the message around them.
 template <class T>
 constexpr bool is_inlined = is_one_of<T, CommitSeen, LearnersDiffered, DiskUnread, NotSetAside,
-                                      ProbeFact, PeerFact, MemberState, ReplicaEntry>;
+                                      ProbeFact, PeerFact, MemberState, ReplicaEntry, NextStep>;
 
 // These numbers are random, so a varint would rarely be shorter than eight bytes.
 template <class T>
@@ -149,6 +149,9 @@ void describe(Fields<DiskReport>& fields) {
 void describe(Fields<ReplicaEntry>& fields) {
     fields.absent_when_fresh(&ReplicaEntry::etcd_version);
 }
+// The advice was there first, and in ClusterState the number after it was taken.
+void describe(Fields<NextStep>& fields) { fields.from(3, &NextStep::action); }
+void describe(Fields<ClusterState>& fields) { fields.from(5, &ClusterState::retry_at); }
 void describe(Fields<State>& fields) {
     fields.absent_when_fresh(&State::alarm)
         .absent_when_fresh(&State::space)

@@ -1,7 +1,7 @@
 #include "sim/run/conclude.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,14 +45,22 @@ bool approve(World& world) {
     return world.approve_rebuild();
 }
 
-// The first command among the next steps that `quorate status` prints; empty: there is none.
-std::vector<std::string> next_command(const World& world) {
+bool needs_files(const NextStep& step) {
+    return step.is(ActionKind::plan_salvage) || step.is(ActionKind::plan_restore) ||
+           step.is(ActionKind::begin_from_snapshot);
+}
+
+// The first action among the agents' next steps; nullopt: there is none. A lost copy is replaced
+// from real files, which the simulator does not have.
+std::optional<StepAction> next_action(const World& world) {
     for (const auto& agent : world.agents) {
         if (!agent->alive()) continue;
-        for (const Parked& cause : parked_causes(agent->state()))
-            if (auto command = cause.command(); !command.empty()) return command;
+        for (const Parked& cause : parked_causes(agent->state())) {
+            const NextStep& step = cause.next_step;
+            if (step.action && !needs_files(step)) return step.action;
+        }
     }
-    return {};
+    return std::nullopt;
 }
 
 // For some agent this is the first cause to deal with.
@@ -114,23 +122,22 @@ bool bring_silent_voters_back(World& world) {
     return true;
 }
 
-// False: the simulator does not have this command, or it was refused.
-bool run_command(World& world, const std::vector<std::string>& words) {
-    if (words.size() == 3 && words[1] == "scale") {
-        std::uint32_t replicas = 0;
-        std::from_chars(words[2].data(), words[2].data() + words[2].size(), replicas);
-        world.scale(replicas);
-        return replicas != 0;
+// What was done; empty: the simulator does not have this action, or it was refused.
+std::string carry_out(World& world, const StepAction& action) {
+    if (action.kind == ActionKind::scale) {
+        world.scale(action.replicas);
+        return "scale " + std::to_string(action.replicas);
     }
-    if (words.size() == 2 && words[1] == "abort") return world.abort_operation(0);
-    return words.size() == 3 && words[1] == "recover" && world.approve_rebuild();
+    if (action.kind == ActionKind::abort_operation) return world.abort_operation(0) ? "abort" : "";
+    return action.kind == ActionKind::plan_recovery && world.approve_rebuild() ? "recover plan"
+                                                                               : "";
 }
 
 // The replicas that the agents ask for: data that is needed lies on a volume whose replica is
 // scaled away.
 bool scale_as_asked(World& world) {
-    const std::vector<std::string> command = next_command(world);
-    return command.size() == 3 && command[1] == "scale" && run_command(world, command);
+    const auto action = next_action(world);
+    return action && action->kind == ActionKind::scale && !carry_out(world, *action).empty();
 }
 bool settles_when_scaled(World& world, Span bound) {
     constexpr int enough = 8;
@@ -142,11 +149,7 @@ bool settles_when_scaled(World& world, Span bound) {
 
 // What was done; empty: nothing, because only a snapshot would help.
 std::string take_next_step(World& world) {
-    const std::vector<std::string> command = next_command(world);
-    if (!command.empty())
-        return run_command(world, command)
-                   ? command[1] + (command.size() > 2 ? " " + command[2] : "")
-                   : std::string();
+    if (const auto action = next_action(world)) return carry_out(world, *action);
     if (waits_for(world, ParkedBy::content) && bring_silent_voters_back(world))
         return "bringing the silent replicas back";
     if (waits_for(world, ParkedBy::content) && remove_a_voter_that_does_not_serve(world))

@@ -50,7 +50,7 @@ std::string printed(const std::vector<Finding>& findings) {
     std::string text;
     for (const Finding& one : findings)
         text += "\n" + (one.replica ? std::to_string(one.replica->value) : "all") + ": " +
-                one.what + " => " + one.step;
+                one.what + " => " + one.next_step.advice;
     return text;
 }
 
@@ -65,8 +65,8 @@ struct StatusReader final : Onlooker {
 
     // A few states of each kind, from different lives.
     void keep(const World& world, const Finding& last) {
-        std::string kind =
-            last.what.substr(0, last.what.find_first_of("(:;")) + last.doing + last.step;
+        std::string kind = last.what.substr(0, last.what.find_first_of("(:;")) + last.doing +
+                           last.next_step.advice;
         std::erase_if(kind, [](char c) { return c < 'g' || c > 'z'; });  // also hexadecimal ids
         if (kinds_of_this_life.insert(kind).second && kinds[kind]++ < 3)
             kept.emplace_back(world).config.onlooker = nullptr;
@@ -83,7 +83,7 @@ struct StatusReader final : Onlooker {
         if (!findings.empty() && world.store.desired.replicas > 0) keep(world, findings.back());
         for (const Finding& one : findings) {
             topics.insert(one.topic);
-            EXPECT_FALSE(one.what.empty() || one.doing.empty() || one.step.empty())
+            EXPECT_FALSE(one.what.empty() || one.doing.empty() || one.next_step.advice.empty())
                 << printed({one});
         }
         for (std::uint32_t o = 0; o < world.store.desired.replicas; ++o) {
@@ -113,11 +113,13 @@ bool commands_heal(World& world) {
         const Finding& last = findings.back();
         // No fault is left, so to wait or to read a log is no help.
         if (last.topic < Topic::quorum) break;
-        if (last.command.empty() || last.command[0] != "quorate") return false;
-        if (last.step.find("salvaged") != std::string::npos) return false;  // needs real files
-        if (last.command[1] == "scale")
-            world.scale(static_cast<std::uint32_t>(std::stoul(last.command[2])));
-        else if (last.command[1] == "abort" ? !world.abort_operation(0) : !world.approve_rebuild())
+        const NextStep& step = last.next_step;
+        if (step.is(ActionKind::scale))
+            world.scale(step.action->replicas);
+        else if (!step.is(ActionKind::abort_operation) && !step.is(ActionKind::plan_recovery))
+            return false;
+        else if (step.is(ActionKind::abort_operation) ? !world.abort_operation(0)
+                                                      : !world.approve_rebuild())
             break;
         if (becomes_steady(world)) return true;
     }

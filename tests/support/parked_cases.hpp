@@ -10,7 +10,7 @@ template <class Machine>
 void park(Machine& machine) {
     machine.phase = decltype(machine.phase)::parked;
     machine.reason = "why";
-    machine.next_step = "what to do";
+    machine.next_step = {"what to do"};
 }
 
 struct ParkedCase {

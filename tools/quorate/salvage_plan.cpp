@@ -24,8 +24,10 @@ bool may_hold_data(const ClusterRecord& record, Ordinal replica) {
 // Its step may bring a replica back as it is. A damaged volume only waits for the others, or for
 // this plan.
 bool can_be_mended(const Finding& problem) {
-    if (problem.topic == Topic::unusable) return problem.step != quorum_is_needed_step;
-    if (problem.command == std::vector<std::string>{"quorate", "recover", "plan"}) return false;
+    if (problem.topic == Topic::unusable) return problem.next_step.advice != quorum_is_needed_step;
+    if (problem.next_step.is(ActionKind::plan_recovery) ||
+        problem.next_step.is(ActionKind::plan_salvage))
+        return false;
     return problem.topic == Topic::agent || problem.topic == Topic::replica ||
            problem.topic == Topic::parked;
 }
@@ -51,7 +53,7 @@ std::vector<SalvageObstacle> obstacles_of(const ClusterRecord& record,
         SalvageObstacle& one = found[*problem.replica];
         if (!one.cause.starts_with("its volume was not read")) one.cause = problem.what;
         one.subject = named({*problem.replica});
-        one.next_step = next_step_of(problem, status.prompt);
+        one.next_step = spell(status.prompt, problem.next_step);
     }
     std::vector<SalvageObstacle> obstacles;
     for (const auto& [replica, one] : found)

@@ -17,15 +17,15 @@ struct OutOfMemory : testing::Test {
         std::filesystem::create_directories((root.path() / file).parent_path());
         std::ofstream(root.path() / file) << text << "\n";
     }
-    Problem problem_in_a_pod(PodManagement policy) {
+    Finding problem_in_a_pod(PodManagement policy) {
         AgentConfig config;
         config.home = "space/db";
         config.network = network_in_pod({"db", "db-headless", "space"});
         return causes::out_of_memory(config, group().limit(), policy);
     }
     std::string in_a_pod() {
-        const Problem found = problem_in_a_pod(PodManagement::parallel);
-        return found.what + "; " + found.step;
+        const Finding found = problem_in_a_pod(PodManagement::parallel);
+        return found.what + "; " + found.next_step.advice;
     }
     process::MemoryGroup group() { return process::MemoryGroup(root.path()); }
 
@@ -49,8 +49,9 @@ TEST_F(OutOfMemory, ThePodIsDeletedOnlyIfTheRolloutWouldWaitForIt) {
     write("sys/fs/cgroup/a/memory.events", "oom_kill 1");
     write("sys/fs/cgroup/a/memory.max", "209715200");
     const auto deletes = testing::Contains("delete");
-    EXPECT_THAT(problem_in_a_pod(PodManagement::parallel).command, testing::Not(deletes));
-    EXPECT_THAT(problem_in_a_pod(PodManagement::ordered).command, deletes);
+    EXPECT_THAT(problem_in_a_pod(PodManagement::parallel).next_step.action->arguments,
+                testing::Not(deletes));
+    EXPECT_THAT(problem_in_a_pod(PodManagement::ordered).next_step.action->arguments, deletes);
 }
 
 TEST_F(OutOfMemory, FarBelowTheLimitOfAV1ContainerTheMachineIsTheCause) {

@@ -82,7 +82,7 @@ TEST(Conditions, OneThatIsParkedSaysWhyAndTheNextStep) {
     seen.state.facts.etcd_running = false;
     seen.state.replica.phase = ReplicaPhase::parked;
     seen.state.replica.reason = "a foreign volume";
-    seen.state.replica.next_step = "give it its own";
+    seen.state.replica.next_step = {"give it its own"};
     EXPECT_EQ(seen["Member"], member(Status::no, "Parked",
                                      "replica 1: a foreign volume; Quorate: waits for a person; "
                                      "next step: give it its own"));
@@ -130,7 +130,7 @@ TEST(Conditions, AQuorumThatIsNotFoundWithoutDnsIsNotToBeGivenUp) {
         "data and waits for a quorum; next step: fix DNS first: replica 1 cannot resolve q-0, q-2");
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
-    seen.state.cluster.next_step = "run: quorate recover plan";
+    seen.state.cluster.next_step = {"run", StepAction{ActionKind::plan_recovery}};
     EXPECT_EQ(seen["Quorum"].message,
               "cluster: no serving member can be reached (1 of 3 voters answers); Quorate: waits "
               "for a person; next step: "
@@ -193,7 +193,7 @@ TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
     EXPECT_EQ(seen["Quorum"], quorum(Status::no, "QuorumLost", waiting));
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
-    seen.state.cluster.next_step = "recover plan";
+    seen.state.cluster.next_step = {"recover plan"};
     EXPECT_EQ(seen["Quorum"], quorum(Status::no, "Parked",
                                      "cluster: quorum is lost (1 of 3 voters answers); Quorate: "
                                      "waits for a person; next step: recover plan"));

@@ -55,7 +55,6 @@ struct Health : Lifecycle {
         for (const nlohmann::json& word : found["command"])
             line += (line.empty() ? "" : " ") + word.get<std::string>();
         ASSERT_NE(line, "") << found;
-        if (line.starts_with("quorate ")) line += " --dir " + cluster().layout().root().string();
         cluster().await("the status to print " + line, [&] {
             return cluster().command({"status"}).out.find(": " + line + "\n") != std::string::npos;
         });

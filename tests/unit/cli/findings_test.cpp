@@ -23,15 +23,19 @@ using testing::Not;
 
 struct Problems : testing::Test {
     std::vector<State> agents{test::state(0), test::state(1), test::state(2)};
-    std::vector<agent::Problem> causes;  // that agent 0 knows from outside its core
+    std::vector<Finding> causes;  // that agent 0 knows from outside its core
 
+    agent::BackupReport backup;
     std::set<std::uint32_t> stalled;  // the replicas whose disks do not respond
 
     // As the cluster lifecycle leaves an agent that has reached no serving member for long.
     static void without_quorum(State& state, const std::vector<std::uint32_t>& survivors) {
         test::none_serves(state, minutes(1));
-        state.cluster = {
-            ClusterPhase::parked, test::now, "quorum is lost", "run: quorate recover plan", {}};
+        state.cluster = {ClusterPhase::parked,
+                         test::now,
+                         "quorum is lost",
+                         {"run", StepAction{ActionKind::plan_recovery}},
+                         {}};
         for (const std::uint32_t i : survivors)
             state.facts.record->replicas[Ordinal{i}].surviving = LogPosition{Term{3}, LogIndex{90}};
     }
@@ -39,12 +43,16 @@ struct Problems : testing::Test {
     agent::ClusterStatus merged() const {
         std::vector<agent::AgentStatus> reported;
         for (const State& state : agents) {
-            agent::StatusExtras extras;
+            agent::StatusExtras extras{.backup = backup};
             for (const auto& [ordinal, probe] : state.facts.probes)
                 extras.latest[ordinal.value] = probe.status;
             extras.disk_stalls = stalled.contains(state.facts.settings.self.value);
             if (extras.disk_stalls)
-                extras.problems = {{.what = "no disk", .step = "mend it", .unready = "DiskHangs"}};
+                extras.problems = {{.topic = Topic::replica,
+                                    .replica = state.facts.settings.self,
+                                    .what = "no disk",
+                                    .next_step = {"mend it"},
+                                    .unready = "DiskHangs"}};
             if (reported.empty() && !causes.empty()) extras.problems = causes;
             reported.push_back(*agent::status_in(status_text(status_of(state, extras))));
         }
@@ -53,7 +61,7 @@ struct Problems : testing::Test {
 
     std::string printed() const {
         agent::ClusterStatus all = merged();
-        all.prompt.flags = " --dir D";
+        all.prompt = agent::prompt_on_machine("D");
         return render_status(all, Colour::none);
     }
 };
@@ -87,14 +95,14 @@ TEST_F(Problems, EveryCauseToParkIsPrinted) {
     for (const test::ParkedCase& one : test::parked_cases) {
         agents = {one.state()};
         test::none_serves(agents[0], minutes(1));
-        EXPECT_THAT(printed(), EndsWith(parked(agents[0])->next_step + "\n"));
+        EXPECT_THAT(printed(), EndsWith(parked(agents[0])->next_step.advice + "\n"));
     }
 }
 
 TEST_F(Problems, NoRebuildIsOfferedWhileTheVolumesOfAQuorumAreThere) {
     for (State& state : agents)
         without_quorum(state, {0, 1, 2});
-    causes.push_back({.what = "out of memory", .step = "raise the limit"});
+    causes.push_back({Topic::replica, Ordinal{0}, {}, "out of memory", "", {"raise the limit"}});
     EXPECT_THAT(json_of(merged()).dump(), Not(HasSubstr("recover")));
     EXPECT_THAT(printed(), Not(HasSubstr("quorum is lost")));
     EXPECT_THAT(printed(), EndsWith("replica 0: out of memory\n  next step: raise the limit\n"));
@@ -106,7 +114,7 @@ TEST_F(Problems, VolumesThatTheirOwnAgentsRefuseDoNotCount) {
     for (const std::size_t i : {0U, 2U}) {
         EXPECT_THAT(printed(), Not(HasSubstr("recover")));
         test::park(agents[i].replica);
-        agents[i].replica.next_step = quorum_is_needed_step;
+        agents[i].replica.next_step = {quorum_is_needed_step};
     }
     EXPECT_THAT(printed(), HasSubstr("quorum is lost; no usable data on replicas 0, 2"));
     EXPECT_THAT(printed(), EndsWith("run: quorate recover plan --dir D\n"));
@@ -117,9 +125,10 @@ struct ProblemsWithoutSurvivor : Problems {
     ProblemsWithoutSurvivor() {
         for (State& state : agents) {
             without_quorum(state, {});
-            state.cluster.next_step = "bring it back, or restore a snapshot (quorate up --from)";
+            state.cluster.next_step = {"bring it back, or",
+                                       StepAction{ActionKind::replace_lost_data}};
             test::park(state.replica);
-            state.replica.next_step = quorum_is_needed_step;
+            state.replica.next_step = {quorum_is_needed_step};
             state.facts.disk.emplace().shape = DiskShape::unreadable;
         }
     }
@@ -128,7 +137,7 @@ struct ProblemsWithoutSurvivor : Problems {
 TEST_F(ProblemsWithoutSurvivor, LeadToThePlanAlsoWhenOneVolumeIsEmpty) {
     agents[0].facts.disk->shape = DiskShape::empty;
     EXPECT_THAT(printed(), EndsWith("can be salvaged; run: quorate recover plan --dir D\n"));
-    EXPECT_EQ(merged().parked->command, (std::vector<std::string>{"quorate", "recover", "plan"}));
+    EXPECT_TRUE(merged().parked->next_step.is(ActionKind::plan_salvage));
 }
 
 TEST_F(ProblemsWithoutSurvivor, BeginWithTheStepThatLosesNothing) {
@@ -137,12 +146,22 @@ TEST_F(ProblemsWithoutSurvivor, BeginWithTheStepThatLosesNothing) {
                                      "etcd's directory (replica 1); otherwise bring it back"));
 }
 
+TEST_F(ProblemsWithoutSurvivor, LeadToARestoreWhenAllVolumesAreEmpty) {
+    for (State& state : agents)
+        state.facts.disk->shape = DiskShape::empty;
+    EXPECT_THAT(printed(), EndsWith("or restore a snapshot: quorate restore plan STORE --dir D\n"));
+    backup = {.known = true, .store = "file:///my backup", .encrypted = true};
+    EXPECT_THAT(printed(),
+                EndsWith("plan 'file:///my backup' --identity PRIVATE-KEY-FILE --dir D\n"));
+}
+
 TEST_F(Problems, VotersThatAreAwayAreToBeBroughtBack) {
     agents.resize(1);
     without_quorum(agents[0], {0});
     EXPECT_THAT(
         printed(),
-        HasSubstr("start or reconnect replicas 1, 2; use `quorate recover plan --dir D` only if"));
+        HasSubstr("start or reconnect replicas 1, 2; only if the volumes are permanently lost, "
+                  "run: quorate recover plan --dir D\n"));
     agents[0].facts.desired->replicas = 1;
     EXPECT_THAT(printed(), EndsWith(": quorate scale 3 --dir D\n"));
 }
@@ -189,7 +208,7 @@ TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
     std::vector<Finding> problems;
     const auto add = [&](std::uint32_t replica, Span since, const char* what, const char* step) {
         problems.push_back(
-            {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", step});
+            {Topic::replica, Ordinal{replica}, Instant{} + since, what, "waits", {step}});
     };
     add(0, seconds(9), "shared", "restart 0");
     add(1, Span{}, "alone", "look");
@@ -203,19 +222,46 @@ TEST_F(Problems, ASharedCauseIsPrintedOnceWithEachStepThatDiffers) {
               "  next step for replica 2: restart 2\n");
 }
 
-TEST_F(Problems, CommandsAreSpelledForKubectl) {
-    Settings settings;
-    settings.home = "prod/db";
-    const agent::Prompt prompt = agent::prompt_of(settings);
-    EXPECT_EQ(typed_at(prompt, {"quorate", "log", "--replica", "1"}),
-              "kubectl quorate log db --namespace prod --replica 1");
-    EXPECT_EQ(typed_at(prompt, {"quorate", "scale", "3"}),
-              "kubectl scale statefulset db --namespace prod --replicas 3");
-    EXPECT_EQ(typed_at(prompt, {"df"}), "df");
+struct Spelling {
+    StepAction action;
+    const char* on_machine;
+    const char* with_kubectl;
+};
+
+TEST(Prompt, SpellsEachActionForItsPlace) {
+    using enum ActionKind;
+    const Spelling spellings[] = {
+        {scale_to(3), "quorate scale 3 --dir D",
+         "kubectl scale statefulset db --namespace prod --replicas 3"},
+        {{show_log, Ordinal{1}},
+         "quorate log --replica 1 --dir D",
+         "kubectl quorate log db --namespace prod --replica 1"},
+        {{abort_operation}, "quorate abort --dir D", "kubectl quorate abort db --namespace prod"},
+        {{plan_restore},
+         "quorate restore plan STORE --dir D",
+         "kubectl quorate restore plan STORE db --namespace prod"},
+        {{begin_from_snapshot},
+         "quorate down --dir D && quorate up --detach --dir D --from STORE",
+         "kubectl quorate restore plan STORE db --namespace prod"},
+        {{.kind = set_quota, .quota = Bytes{4ULL << 30}},
+         "quorate set quota=4096MiB --dir D",
+         "kubectl quorate resize db --namespace prod --storage 10Gi"},
+        {{disarm_alarm},
+         ". D/client.env && etcdctl alarm disarm",
+         "kubectl exec statefulset/db --namespace prod -- etcdctl alarm disarm"},
+        {agent::verb_action({"certificates", "rotate", "--finish"}),
+         "quorate certificates rotate --finish --dir D",
+         "kubectl quorate certificates rotate db --namespace prod --finish"},
+        {agent::program_action({"df"}), "df", "df"}};
+    for (const auto& [action, on_machine, with_kubectl] : spellings) {
+        EXPECT_EQ(command_line(agent::prompt_of("", "D"), action), on_machine);
+        EXPECT_EQ(command_line(agent::prompt_of("prod/db"), action), with_kubectl);
+    }
 }
 
 TEST_F(Problems, OneThatLastsIsAnnouncedOnce) {
-    const Finding one{Topic::replica, Ordinal{1}, {}, "what", "doing", "step", {"quorate", "log"}};
+    const Finding one{Topic::replica, Ordinal{1}, {},
+                      "what",         "doing",    {"step", StepAction{ActionKind::show_log}}};
     agent::Announcer announcer;
     Instant at = test::now;
     const auto later = [&](const std::vector<Finding>& findings) {

@@ -25,11 +25,6 @@ TEST(KubectlWords, CommandsOfAgentsBecomeThoseOfKubectl) {
               "kubectl quorate recover apply db --namespace prod --token 1a");
 }
 
-TEST(KubectlWords, AClusterWithoutVolumesIsRestoredByThePlugin) {
-    EXPECT_EQ(in_kubectls_words("or restore a snapshot (quorate up --from)", db),
-              "or restore a snapshot (kubectl quorate restore plan STORE db --namespace prod)");
-}
-
 TEST(KubectlWords, WhatIsNoCommandStaysAsItIs) {
     for (const char* text : {"kubectl quorate status db", "quorate serves on",
                              "/run/quorate status", "requorate status", "quorate scale", ""})
@@ -257,9 +252,9 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
 TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     std::vector<PodReply> replies = two_of_three();
     agent::AgentStatus answer = own_answer(0);
-    answer.view.parked = {ParkedBy::space, {}, "the database is full", "run: quorate recover plan"};
-    answer.view.diagnosis.findings = {
-        {Topic::parked, {}, {}, "the database is full", "", "run", {"quorate", "recover", "plan"}}};
+    const NextStep step{"run", StepAction{ActionKind::plan_recovery}};
+    answer.view.parked = {ParkedBy::space, {}, "the database is full", step};
+    answer.view.diagnosis.findings = {{Topic::parked, {}, {}, "the database is full", "", step}};
     replies[0].said = agent::statuses_text({answer});
     const std::string text = render_verdict(picture_of(statefulset, replies, db), db);
     EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;

@@ -43,7 +43,7 @@ struct OperationStatus : testing::Test {
         for (const State& state : agents)
             reported.push_back(*agent::status_in(status_text(agent::status_of(state, {}))));
         agent::ClusterStatus status = merge({}, reported);
-        status.prompt.flags = " --dir D";
+        status.prompt = agent::prompt_on_machine("D");
         return status;
     }
     std::string printed() const { return render_status(merged(), Colour::none); }

@@ -195,14 +195,12 @@ TEST(Status, ASilentMemberOutsideOfAllListsIsNamedByTheRecord) {
 TEST(Status, WithoutQuorumAndDnsTheNextStepIsToMendDns) {
     State state = state_of_three();
     state.cluster.phase = ClusterPhase::parked;
-    state.cluster.next_step = "run: quorate recover plan";
-    EXPECT_EQ(status_from(state, {})["view"]["parked"]["next_step"], "run: quorate recover plan");
-    EXPECT_EQ(status_from(state, {})["view"]["parked"]["command"],
-              (std::vector<std::string>{"quorate", "recover", "plan"}));
+    state.cluster.next_step = {"run", StepAction{ActionKind::plan_recovery}};
+    EXPECT_EQ(status_from(state, {})["view"]["parked"]["action"]["kind"], "plan-recovery");
     StatusExtras extras;
     extras.latest[1].unresolved = extras.latest[2].unresolved = true;
     const Json view = status_from(state, extras)["view"];
-    EXPECT_EQ(view["parked"]["next_step"],
+    EXPECT_EQ(view["parked"]["step"],
               "fix DNS first: replica 0 cannot resolve quorate-1, quorate-2");
     EXPECT_EQ(view["members"][0]["resolves"], true);
     EXPECT_EQ(view["members"][1]["resolves"], false);
@@ -263,7 +261,8 @@ TEST(Status, WhatOnlyAPersonCanMendIsParkedAlsoWhileMembersServe) {
 TEST(Status, ArrivesAsItWasSent) {
     State state = state_of_three();
     state.cluster.phase = ClusterPhase::parked;
-    StatusExtras extras{.etcd_pid = 77, .latest = {{0, serving(0)}}, .problems = {{"what"}}};
+    StatusExtras extras{
+        .etcd_pid = 77, .latest = {{0, serving(0)}}, .problems = {{.what = "what"}}};
     extras.backup = {.known = true, .store = "file:///b", .running = true, .age = seconds(3)};
     extras.backup.health = BackupHealth::drill_failed;
     extras.backup.problem.emplace().what = "the drill failed";

@@ -105,7 +105,7 @@ TEST(Cluster, ParksWithAReasonAndANextStepUntilAMemberServes) {
     const auto turn = turn_cluster(state);
     EXPECT_EQ("C19 -> parked", moved(turn));
     EXPECT_NE("", turn->next.reason);
-    EXPECT_NE("", turn->next.next_step);
+    EXPECT_NE("", turn->next.next_step.advice);
     state.cluster = turn->next;
     state.facts.none_serves_since.reset();
     EXPECT_EQ("C20 -> following", moved(turn_cluster(state)));

@@ -23,7 +23,7 @@ TEST(Parked, EveryCauseNamesTheReplicaTheReasonAndTheNextStep) {
         EXPECT_EQ(why->by, one.by);
         EXPECT_EQ(why->replica, one.replica ? std::optional(Ordinal{1}) : std::nullopt);
         EXPECT_FALSE(why->reason.empty());
-        EXPECT_FALSE(why->next_step.empty()) << why->reason;
+        EXPECT_FALSE(why->next_step.advice.empty()) << why->reason;
         seen.insert(why->by);
     }
     EXPECT_EQ(seen.size(), static_cast<std::size_t>(ParkedBy::release) + 1) << "a cause is missing";
@@ -38,12 +38,16 @@ TEST(Parked, AReplicaIsMendedBeforeAClusterIsGivenUp) {
     EXPECT_EQ(parked_causes(state).size(), 2U);
 }
 
-TEST(Parked, NamesTheCommandOfItsNextStepAsData) {
-    const Parked lost{
-        ParkedBy::quorum, {}, "", "bring the volumes back, or run: quorate recover plan"};
-    EXPECT_EQ((std::vector<std::string>{"quorate", "recover", "plan"}), lost.command());
-    const Parked full{ParkedBy::space, {}, "", "delete what is not needed"};
-    EXPECT_TRUE(full.command().empty());
+TEST(Parked, TheLastResortDependsOnWhatIsLeft) {
+    State state = test::state(1);
+    test::park(state.replica);
+    state.replica.next_step.action = StepAction{ActionKind::replace_lost_data};
+    state.facts.disk.emplace().shape = DiskShape::unreadable;
+    EXPECT_TRUE(parked(state)->next_step.is(ActionKind::plan_salvage));
+    state.facts.disk->shape = DiskShape::empty;
+    EXPECT_TRUE(parked(state)->next_step.is(ActionKind::plan_restore));
+    state.facts.record.reset();
+    EXPECT_TRUE(parked(state)->next_step.is(ActionKind::begin_from_snapshot));
 }
 
 }  // namespace

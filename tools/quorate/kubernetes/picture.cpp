@@ -77,10 +77,8 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     status = merge({.desired = desired, .authority = lease_holder_in(answers)}, answers);
     // Without answers, the StatefulSet says only whether the cluster is paused.
     if (answers.empty() && desired > 0) status.phase = agent::Phase::unknown;
-    status.prompt = {spoken.name, spoken.flags};
+    status.prompt = agent::prompt_of_kubectl(spoken.name, spoken.flags);
     status.backup_step = agent::backup_step_in_pods;
-    if (auto& parked = status.parked)
-        parked->next_step = in_kubectls_words(parked->next_step, spoken);
     return picture;
 }
 
@@ -157,7 +155,7 @@ std::string render_verdict(const Picture& picture, const Spoken& spoken) {
     // Kubernetes knows better why an agent does not answer.
     std::vector<Finding> problems = status.problems;
     std::erase_if(problems, [](const Finding& one) { return one.topic == Topic::agent; });
-    return text + in_kubectls_words(render_problems(problems, status.prompt, Colour::none), spoken);
+    return text + render_problems(problems, status.prompt, Colour::none);
 }
 
 }  // namespace quorate::cli::kubectl

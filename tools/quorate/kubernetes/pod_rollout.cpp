@@ -50,8 +50,7 @@ std::optional<Finding> waiting_pod(const Cluster& cluster, const Pod& pod) {
         Instant{} + seconds(asked_at),
         "the pod was asked to end, but the quorum needs its etcd",
         "keeps it serving until the other replicas serve; Kubernetes kills it at " + killed_at,
-        "repair the replicas that are down, and do not delete this pod by force",
-        {}};
+        {"repair the replicas that are down, and do not delete this pod by force"}};
 }
 
 std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
@@ -66,8 +65,8 @@ std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
                    Instant{},
                    "the pod is not ready and still has a former template, so the rollout waits",
                    "waits for this pod",
-                   "if the new template repairs the pod, delete it; its volume stays",
-                   command};
+                   {"if the new template repairs the pod, delete it; its volume stays",
+                    agent::program_action(command)}};
 }
 
 Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
@@ -78,10 +77,10 @@ Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
             "a " + change.command.front() + " command has begun and not finished" +
                 (is_missing ? "; it has deleted the StatefulSet, so no pod is replaced" : ""),
             "keeps etcd serving; only a person has the rights to finish this",
-            is_missing ? "unless that command is still running, continue it"
-                       : "unless that command is still running, abandon it with " +
-                             command_to_abandon(cluster) + ", or continue it",
-            command_to_continue(cluster, change)};
+            {is_missing ? "unless that command is still running, continue it"
+                        : "unless that command is still running, abandon it with " +
+                              command_to_abandon(cluster) + ", or continue it",
+             agent::program_action(command_to_continue(cluster, change))}};
 }
 
 }  // namespace

@@ -69,13 +69,13 @@ std::string shared_headline(const std::vector<Finding>& alike) {
 }
 
 std::string shared_next_steps(const std::vector<Finding>& alike, const agent::Prompt& prompt) {
-    const std::string first = next_step_of(alike.front(), prompt);
-    const auto is_same = [&](const Finding& one) { return next_step_of(one, prompt) == first; };
+    const std::string first = spell(prompt, alike.front().next_step);
+    const auto is_same = [&](const Finding& one) { return spell(prompt, one.next_step) == first; };
     if (std::ranges::all_of(alike, is_same))
         return first.empty() ? "" : "  next step: " + first + "\n";
     std::string text;
     for (const Finding& one : alike)
-        if (const std::string step = next_step_of(one, prompt); !step.empty())
+        if (const std::string step = spell(prompt, one.next_step); !step.empty())
             text += "  next step for " + named({*one.replica}) + ": " + step + "\n";
     return text;
 }
@@ -143,7 +143,7 @@ std::string render_operation(const agent::ClusterStatus& status) {
     std::string text = "operation: " + operation.title + "\n  " + progress_text(report) + "\n";
     if (!operation.failure.empty()) text += "  because " + operation.failure + "\n";
     if (report.can_be_cancelled)
-        text += "  to cancel: " + typed_at(status.prompt, {"quorate", "abort"}) + "\n";
+        text += "  to cancel: " + command_line(status.prompt, {ActionKind::abort_operation}) + "\n";
     return text;
 }
 

@@ -52,14 +52,6 @@ ClusterStatus pod_status(const machine::Layout& layout) {
     return status;
 }
 
-// Empty: there is no backup, or a replica holds data that it would replace.
-std::string command_of_backup(const machine::Layout& layout) {
-    const auto backup = agent::read_backup_settings(backup_settings_file(layout));
-    if (!backup || !*backup || !(*backup)->enabled || !check_volumes_are_empty(layout)) return "";
-    return command_to_begin_again(layout, (*backup)->store) +
-           (is_encrypted(**backup) ? " --identity PRIVATE-KEY-FILE" : "");
-}
-
 // While no agent answers, the file still says whether there is a backup.
 agent::BackupReport backup_by_file(const machine::Layout& layout) {
     const auto read = agent::read_backup_settings(backup_settings_file(layout));
@@ -71,20 +63,11 @@ agent::BackupReport backup_by_file(const machine::Layout& layout) {
             .encrypted = is_encrypted(settings)};
 }
 
-// An agent can only say that some snapshot would help. This program knows the backup.
-void name_backup_in(std::string& step, const machine::Layout& layout) {
-    constexpr std::string_view any_snapshot = "a snapshot (quorate up --from)";
-    if (!step.ends_with(any_snapshot)) return;
-    if (const std::string command = command_of_backup(layout); !command.empty())
-        step.replace(step.size() - any_snapshot.size(), any_snapshot.size(),
-                     "the backup: " + command);
-}
-
-// A printed command must work as it stands, and only this program knows the directory.
-void complete_next_step(agent::ParkedReport& parked, const machine::Layout& layout) {
-    name_backup_in(parked.next_step, layout);
-    if (!parked.command.empty() && parked.next_step.ends_with(parked.command.back()))
-        parked.next_step += in_dir(layout);
+// Once every volume is empty, a new beginning also restores the changes that wait in the spool.
+void prefer_new_beginning(ClusterStatus& status, const machine::Layout& layout) {
+    for (NextStep* step : next_steps_in(status))
+        if (step->is(ActionKind::plan_restore) && check_volumes_are_empty(layout))
+            step->action->kind = ActionKind::begin_from_snapshot;
 }
 
 // An agent whose disk fails can neither run nor log why. Only its absence makes it safe to touch
@@ -100,9 +83,9 @@ void name_failing_disk(Finding& problem, const machine::Layout& layout, const ag
                    layout.replica(replica).string() +
                    " fails: " + std::generic_category().message(error);
     problem.doing = "keeps trying to start the agent";
-    problem.step =
-        "repair and remount the disk, or mount an empty one; the kernel's log has the cause";
-    problem.command = {"dmesg"};
+    problem.next_step = {
+        "repair and remount the disk, or mount an empty one; the kernel's log has the cause",
+        agent::program_action({"dmesg"})};
 }
 
 }  // namespace
@@ -120,14 +103,12 @@ ClusterStatus cluster_status(const machine::Layout& layout) {
         if (std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
             known.agents.push_back(Ordinal{i});
     ClusterStatus status = merge(known, ask_status(layout));
-    status.prompt.flags = in_dir(layout);
+    status.prompt = agent::prompt_on_machine(layout.root());
     status.backup_step = "to turn it on: quorate backup enable STORE" + in_dir(layout);
     if (!status.backup.known) status.backup = backup_by_file(layout);
-    if (status.parked) complete_next_step(*status.parked, layout);
-    for (Finding& problem : status.problems) {
+    prefer_new_beginning(status, layout);
+    for (Finding& problem : status.problems)
         name_failing_disk(problem, layout, known);
-        if (problem.command.empty()) name_backup_in(problem.step, layout);
-    }
     return status;
 }
 

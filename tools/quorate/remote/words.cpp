@@ -137,12 +137,6 @@ std::string in_kubectls_words(const std::string& text, const Spoken& spoken) {
     std::string said;
     std::size_t at = 0;
     while (at < text.size()) {
-        constexpr std::string_view from_snapshot = "(quorate up --from)";
-        if (text.compare(at, from_snapshot.size(), from_snapshot) == 0) {
-            said += "(kubectl quorate restore plan STORE" + target + ")";
-            at += from_snapshot.size();
-            continue;
-        }
         if (text.compare(at, 8, "quorate ") != 0 || !starts_word(text, at) ||
             said.ends_with("kubectl ")) {
             said += text[at++];

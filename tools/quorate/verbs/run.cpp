@@ -6,6 +6,7 @@
 #include "adapters/agent/agent.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/base/own_program.hpp"
+#include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/machine/sockets.hpp"
 #include "adapters/pki/ca_rotation.hpp"
@@ -47,7 +48,7 @@ agent::BackupSpec backup_on_one_machine(const machine::Layout& layout, Ordinal s
     program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
     program.environment = machine::environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
-    backup.how_to_change = "run `quorate backup enable STORE`";
+    backup.how_to_change = "run `quorate backup enable STORE" + in_dir(layout) + "`";
     backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
         return std::vector<std::string>{"tail", file};
     };

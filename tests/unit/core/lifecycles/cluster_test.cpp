@@ -307,7 +307,7 @@ TEST(Rebuild, WaitsForAMemberThatAnswersAndReachedFurther) {
     const auto turn = turn_cluster(approved_beside(member_id(2), LogIndex{601}));
     ASSERT_EQ("C19 -> parked", moved(turn));
     EXPECT_EQ("wait for the agent of the replica with the longer log, or stop that replica",
-              turn->next.next_step);
+              turn->next.next_step.advice);
 }
 
 TEST(Rebuild, DoesNotWaitForAMemberThatReachedNoFurther) {
@@ -327,7 +327,7 @@ TEST(Rebuild, WaitsForABestSurvivorThatIsScaledAway) {
     a_rebuild_is_approved(state);
     const auto turn = turn_cluster(state);
     ASSERT_EQ("C19 -> parked", moved(turn));
-    EXPECT_EQ("bring that replica back first; run: quorate scale 3", turn->next.next_step);
+    EXPECT_EQ(scale_to(3), turn->next.next_step.action);
 }
 
 // The volume may be half rebuilt, so no other survivor takes its place.
@@ -336,7 +336,7 @@ TEST(Rebuild, NamesAnOrderedSurvivorThatIsScaledAwayOnce) {
     state.cluster.phase = rebuilding;
     the_ordered_survivor_is_scaled_away(state);
     state.cluster = turn_cluster(state)->next;
-    EXPECT_EQ("bring that replica back; run: quorate scale 3", state.cluster.next_step);
+    EXPECT_EQ(scale_to(3), state.cluster.next_step.action);
     EXPECT_EQ("none", moved(turn_cluster(state)));
 }
 

@@ -272,7 +272,7 @@ TEST(VersionGate, ASwappedBinaryStartsOrParksWithTheWayForward) {
     EXPECT_EQ("X28 -> claiming", moved(turn_replica(about_to_start(etcd_3_6))));
     const auto turn = turn_replica(about_to_start(etcd_3_7));
     EXPECT_EQ("U04 -> parked", moved(turn));
-    EXPECT_EQ("run 3.6.x (>= 3.6.11) on every replica first", turn->next.next_step);
+    EXPECT_EQ("run 3.6.x (>= 3.6.11) on every replica first", turn->next.next_step.advice);
 }
 
 TEST(VersionGate, DataOfANewerEtcdIsNotOpened) {

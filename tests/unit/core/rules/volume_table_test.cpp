@@ -32,7 +32,7 @@ TEST(VolumeTable, AnEventOfANewerReleaseParksTheReplica) {
         "this agent stopped making decisions after an unknown event or an internal error: event "
         "type 99",
         turn_replica(state)->next.reason);
-    EXPECT_EQ(unknown_event_step, turn_replica(state)->next.next_step);
+    EXPECT_EQ(unknown_event_step, turn_replica(state)->next.next_step.advice);
 }
 
 TEST(VolumeTable, ARecordThatCannotBeReadParksTheReplica) {

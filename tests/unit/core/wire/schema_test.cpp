@@ -154,6 +154,7 @@ TEST(WireEnums, AreThoseOfTheCore) {
     ExpectTheSameNames<RestorePhase>("RestorePhase");
     ExpectTheSameNames<RolloutPhase>("RolloutPhase");
     ExpectTheSameNames<RestartPhase>("RestartPhase");
+    ExpectTheSameNames<ActionKind>("ActionKind");
     ExpectTheSameNames<HashVerdict>("HashVerdict");
 }
 
