@@ -89,7 +89,7 @@ struct Seen {
                     : "");
     }
     std::string operator()(const DesiredSeen& seen) const {
-        return std::to_string(seen.desired.replicas) + " replicas are desired";
+        return std::to_string(seen.desired.size()) + " replicas are desired";
     }
     std::string operator()(const RecordSeen& seen) const {
         if (!seen.unreadable.empty()) return "the cluster record is unreadable: " + seen.unreadable;

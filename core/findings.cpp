@@ -82,7 +82,7 @@ std::optional<VoterVolumes> voter_volumes(const State& state) {
     const auto plan = recovery_plan(state);
     // The members of a copy never start, however many volumes it has.
     if (!plan || !facts.desired || is_copy(facts)) return std::nullopt;
-    VoterVolumes volumes{{}, plan->silent, plan->gone, 0, facts.desired->replicas};
+    VoterVolumes volumes{{}, plan->silent, plan->gone, 0, facts.desired->size()};
     for (const Survivor& survivor : plan->survivors)
         volumes.intact.push_back(survivor.ordinal);
     std::size_t voters = volumes.intact.size() + volumes.silent.size() + volumes.lost.size();
@@ -427,7 +427,7 @@ Diagnosis diagnose(const State& state) {
             diagnosis.volumes = voter_volumes(state);
     }
     // Then every etcd is stopped on purpose.
-    if (restore_holds_etcd(facts) || (facts.desired && facts.desired->replicas == 0))
+    if (restore_holds_etcd(facts) || (facts.desired && facts.desired->is_paused()))
         return diagnosis;
     if (!is_parked) add(of_own_replica(state));
     add(of_cluster(state));

@@ -222,7 +222,7 @@ namespace {
 
 // For each ordinal, whether the newest list has a member with its address.
 std::vector<bool> listed_ordinals(const Facts& facts) {
-    std::vector<bool> listed(facts.settings.addresses.size());
+    std::vector<bool> listed(facts.settings.addressable());
     const MemberList* list = newest_list(facts);
     if (list == nullptr) return listed;
     for (const ListedMember& member : list->members)
@@ -234,8 +234,7 @@ std::vector<bool> listed_ordinals(const Facts& facts) {
 
 std::vector<Ordinal> ordinals_of_interest(const Facts& facts) {
     std::vector<Ordinal> ordinals;
-    ordinals.reserve(facts.settings.addresses.size());
-    const std::uint32_t desired = facts.desired ? facts.desired->replicas : 0;
+    ordinals.reserve(facts.settings.addressable());
     const std::vector<bool> listed = listed_ordinals(facts);
     // The store may have lost its record. The members that an earlier life of this agent knew may
     // hold the cluster's data, also when they are no longer desired (S3).
@@ -247,7 +246,8 @@ std::vector<Ordinal> ordinals_of_interest(const Facts& facts) {
         const bool member = entry != nullptr &&
                             (entry->member_id.value != 0 || entry->claim == VolumeClaim::holding);
         const bool runs_here = facts.found_etcd && Ordinal{i} == facts.settings.self;
-        if (i < desired || member || listed[i] || runs_here) ordinals.push_back(Ordinal{i});
+        const bool desired = facts.desired && facts.desired->includes(Ordinal{i});
+        if (desired || member || listed[i] || runs_here) ordinals.push_back(Ordinal{i});
     }
     return ordinals;
 }

@@ -236,7 +236,7 @@ void note_life_elsewhere(State& state, Ordinal ordinal, const PeerFact& before,
 
 void fold_report(State& state, const PeerReported& seen) {
     Facts& facts = state.facts;
-    const std::size_t known = facts.settings.addresses.size();
+    const std::size_t known = facts.settings.addressable();
     if (seen.from == facts.settings.self || seen.from.value >= known) return;
     const Lineage& lineage = seen.report.lineage;
     if (facts.record && is_founded(*facts.record) && lineage != facts.record->lineage) return;
@@ -574,10 +574,10 @@ struct Fold {
     void operator()(const AgentStarted& seen) const { begin_life(state, seen); }
     // Replicas without an address are left out: they can be neither probed nor added.
     void operator()(const DesiredSeen& seen) const {
-        const auto known = static_cast<std::uint32_t>(state.facts.settings.addresses.size());
         state.facts.desired = seen.desired;
         state.facts.desired_unread = false;
-        state.facts.desired->replicas = std::min(seen.desired.replicas, known);
+        state.facts.desired->replicas =
+            std::min(seen.desired.size(), state.facts.settings.addressable());
     }
     void operator()(const RecordSeen& seen) const { fold_record(state, seen); }
     void operator()(const ReplicaProbed& seen) const { fold_probe(state, seen); }

@@ -124,8 +124,7 @@ bool rebuild_may_be_ordered(const State& state) {
 // The rebuild of this survivor may have begun already, so no other replica takes its place.
 bool ordered_survivor_is_scaled_away(const State& state) {
     const Facts& facts = state.facts;
-    return rebuild_is_ordered(state) && facts.desired->replicas != 0 &&
-           facts.record->rebuild->survivor.value >= facts.desired->replicas;
+    return rebuild_is_ordered(state) && facts.desired->removes(facts.record->rebuild->survivor);
 }
 
 struct Cause {

@@ -12,7 +12,7 @@ namespace {
 
 bool one_that_stays_serves(const Facts& facts) {
     return std::any_of(facts.probes.begin(), facts.probes.end(), [&](const auto& probe) {
-        return probe.first.value < facts.desired->replicas && probe.second.status.serves;
+        return facts.desired->includes(probe.first) && probe.second.status.serves;
     });
 }
 

@@ -178,8 +178,7 @@ bool addition_waits(const State& state) { return is_unlisted(state) && pause_las
 // removed while a learner is being added.
 bool learner_is_in_the_way(const State& state) {
     const auto& desired = state.facts.desired;
-    if (desired && desired->replicas > 0 && state.change.ordinal.value >= desired->replicas)
-        return true;
+    if (desired && desired->removes(state.change.ordinal)) return true;
     const MemberState* learner = state.members.find(state.change.member_id);
     if (learner == nullptr || learner->phase != MemberPhase::joining) return false;
     return std::any_of(state.members.begin(), state.members.end(), [&](const auto& member) {
@@ -282,7 +281,7 @@ void expel(const State& state, Turn<ChangeState>& turn) {
 void add_learner(const State& state, Turn<ChangeState>& turn) {
     const Ordinal ordinal = state.change.ordinal;
     ask(state, turn,
-        AddLearner{via(state), ordinal, state.facts.settings.addresses[ordinal.value].peer_url,
+        AddLearner{via(state), ordinal, state.facts.settings.address_of(ordinal).peer_url,
                    state.lease.fence});
 }
 void admit(const State& state, Turn<ChangeState>& turn) {

@@ -51,7 +51,7 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
     const ReplicaEntry& entry = *record.replicas.find(facts.settings.self);
     const bool founder = entry.initial_cluster.empty();
     StartEtcd start;
-    start.name = facts.settings.addresses[facts.settings.self.value].name;
+    start.name = facts.settings.address_of(facts.settings.self).name;
     start.founding = founder && entry.member_id.value == 0;
     start.initial_cluster =
         founder ? initial_cluster(facts, record.founders) : entry.initial_cluster;

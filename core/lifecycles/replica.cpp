@@ -175,7 +175,7 @@ bool admission_is_granted(const State& state) {
 }
 bool replica_is_undesired(const State& state) {
     const Facts& facts = state.facts;
-    return facts.desired && (departing(facts) || facts.desired->replicas == 0);
+    return facts.desired && (departing(facts) || facts.desired->is_paused());
 }
 bool data_has_appeared(const State& state) {
     return state.facts.disk && state.facts.disk->shape != DiskShape::empty;
@@ -287,7 +287,7 @@ void stop_waiting(const State& state, ReplicaTurn& turn) {
 void rebuild(const State& state, ReplicaTurn& turn) {
     const ClusterRecord& record = *state.facts.record;
     const Settings& settings = state.facts.settings;
-    const ReplicaAddress& address = settings.addresses[settings.self.value];
+    const ReplicaAddress& address = settings.address_of(settings.self);
     const Epoch epoch{record.epoch.value + 1};
     ask(state, turn,
         RebuildEtcd{epoch, record.lineage.value + "-" + std::to_string(epoch.value), address.name,

@@ -67,7 +67,7 @@ bool all_volumes_are_lost(const State& state) {
     const Facts& facts = state.facts;
     const ReplicaPhase phase = state.replica.phase;
     if (facts.settings.self != Ordinal{0} || !facts.record || !is_founded(*facts.record) ||
-        !facts.desired || facts.desired->replicas == 0 || some_member_serves(facts) ||
+        !facts.desired || facts.desired->is_paused() || some_member_serves(facts) ||
         (phase != ReplicaPhase::parked && phase != ReplicaPhase::awaiting_admission) ||
         !facts.disk || facts.disk->shape != DiskShape::empty)
         return false;

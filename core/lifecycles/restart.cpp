@@ -27,7 +27,7 @@ bool stop_is_deferred(const State& state) { return state.facts.stop_is_deferred;
 bool generation_is_unwanted(const State& state) {
     const Facts& facts = state.facts;
     return runs_unwanted_generation(facts) && facts.halted_because.empty() && facts.desired &&
-           facts.settings.self.value < facts.desired->replicas;
+           facts.desired->includes(facts.settings.self);
 }
 // Until then the agent may know too little to judge whether the quorum needs that etcd.
 bool adoption_is_pending(const State& state) {
@@ -51,10 +51,10 @@ bool own_turn_is_over(const State& state) {
 bool turn_is_abandoned(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || !facts.record->turn || !facts.desired || cannot_write(state) ||
-        !facts.halted_because.empty() || facts.desired->replicas == 0)
+        !facts.halted_because.empty() || facts.desired->is_paused())
         return false;
     const Ordinal holder = *facts.record->turn;
-    if (holder.value >= facts.desired->replicas) return true;
+    if (!facts.desired->includes(holder)) return true;
     const bool reverts = running_rollout(facts) != nullptr &&
                          stage_is(facts, OperationStage::open) && !serves(facts, holder);
     return !reverts && turn_has_expired(state);
@@ -65,7 +65,7 @@ bool replica_is_not_coming_back(const State& state) {
     const Facts& facts = state.facts;
     return stop_is_deferred(state) &&
            (!facts.halted_because.empty() || !facts.record || !facts.desired ||
-            facts.settings.self.value >= facts.desired->replicas);
+            !facts.desired->includes(facts.settings.self));
 }
 // A member that fails one probe may be in an election, as all others are then. So it counts as down
 // only when it stays silent. Without a quorum, a rollout restarts a running etcd only when a person
@@ -96,8 +96,8 @@ bool is_next_of_rollout(const State& state) {
 }
 bool membership_is_settled(const Facts& facts) {
     const MemberList* list = newest_list(facts);
-    return list != nullptr && list->members.size() == facts.desired->replicas &&
-           voters_of(*list).size() == facts.desired->replicas;
+    return list != nullptr && list->members.size() == facts.desired->size() &&
+           voters_of(*list).size() == facts.desired->size();
 }
 // A pod that is replaced must go as soon as that is safe. A rollout can wait for a whole cluster.
 bool stop_is_safe(const State& state) {

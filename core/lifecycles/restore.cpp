@@ -57,8 +57,7 @@ bool data_is_unusable(const State& state) {
     return state.facts.operations.impossible == id_of(state);
 }
 bool seed_is_scaled_away(const Facts& facts) {
-    return facts.desired && facts.desired->replicas != 0 &&
-           running_restore(facts)->seed.value >= facts.desired->replicas;
+    return facts.desired && facts.desired->removes(running_restore(facts)->seed);
 }
 // Clients go on writing while a restore is open. If it waited for its seed without a limit, it
 // would take their writes back at a time when no person expects that.
@@ -182,7 +181,7 @@ void forget(const State&, RestoreTurn& turn) {
 void prepare_data(const State& state, RestoreTurn& turn) {
     const Facts& facts = state.facts;
     const ClusterRecord next = with_restored_epoch(facts);
-    const ReplicaAddress& address = facts.settings.addresses[facts.settings.self.value];
+    const ReplicaAddress& address = facts.settings.address_of(facts.settings.self);
     Revision served;
     for (const auto& [ordinal, probe] : facts.probes)
         served = std::max(served, probe.status.revision);

@@ -20,7 +20,7 @@ OperationId id_of(const State& state) { return state.facts.record->operation->id
 bool cannot_write(const State& state) { return !may_write_record(state, state.rollout.retry_at); }
 bool rollout_is_running(const State& state) {
     const Facts& facts = state.facts;
-    return running_rollout(facts) != nullptr && facts.desired && facts.desired->replicas != 0;
+    return running_rollout(facts) != nullptr && facts.desired && !facts.desired->is_paused();
 }
 bool rollout_is_over(const State& state) { return !rollout_is_running(state); }
 bool is_open(const State& state) { return stage_is(state.facts, OperationStage::open); }
@@ -59,7 +59,7 @@ bool restarted_replica_is_silent(const State& state) {
 bool runs_and_awaits_quorum(const State& state) {
     const Facts& facts = state.facts;
     const Span window = facts.settings.policy.stability_window;
-    return running_rollout(facts)->only == facts.settings.self && facts.desired->replicas > 1 &&
+    return running_rollout(facts)->only == facts.settings.self && facts.desired->size() > 1 &&
            facts.settings.generation == id_of(state) && facts.etcd_running &&
            state.process.failures == 0 && !some_member_serves(facts) &&
            state.now >= std::max(facts.started_at, facts.exited_at) + window;

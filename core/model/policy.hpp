@@ -61,6 +61,11 @@ struct Settings {
     // Not empty: a new cluster is never founded empty. It begins with a restore of this title.
     std::string begins_with = {};
     bool operator==(const Settings&) const = default;
+
+    // Ordinals from this number on have no address, and can be neither probed nor added.
+    std::uint32_t addressable() const { return static_cast<std::uint32_t>(addresses.size()); }
+    // Only for an addressable replica.
+    const ReplicaAddress& address_of(Ordinal replica) const { return addresses[replica.value]; }
 };
 
 // etcd v3.6 quota.go DefaultQuotaBytes.
@@ -72,10 +77,28 @@ inline Bytes quota_of(const Settings& settings) {
 // StatefulSet's podManagementPolicy.
 enum class PodManagement { ordered, parallel };
 
+// The replicas that should exist. Rules ask for members of this set; only these functions know that
+// it is the first `replicas` ordinals.
 struct Desired {
-    std::uint32_t replicas = 0;  // 0: paused, nothing is removed
+    std::uint32_t replicas = 0;
     PodManagement policy = PodManagement::parallel;
     bool operator==(const Desired&) const = default;
+
+    std::uint32_t size() const { return replicas; }
+    bool is_paused() const { return replicas == 0; }
+    bool includes(Ordinal replica) const { return replica.value < replicas; }
+    // The replica is to leave the cluster. A pause removes no replica.
+    bool removes(Ordinal replica) const { return !is_paused() && !includes(replica); }
+    std::vector<Ordinal> ordinals() const {
+        std::vector<Ordinal> all(replicas);
+        for (std::uint32_t i = 0; i < replicas; ++i)
+            all[i] = Ordinal{i};
+        return all;
+    }
+    // Replicas that are created in order cannot wait for each other, so the first founds alone.
+    std::vector<Ordinal> founders() const {
+        return policy == PodManagement::ordered ? std::vector{Ordinal{0}} : ordinals();
+    }
 };
 
 }  // namespace quorate

@@ -98,7 +98,7 @@ bool founder_is_unrecorded(const ClusterRecord& record, Ordinal ordinal,
 }
 
 bool entry_needs_lease(const Facts& facts, Ordinal ordinal, const ReplicaEntry& entry) {
-    const bool desired = ordinal.value < facts.desired->replicas;
+    const bool desired = facts.desired->includes(ordinal);
     if (asks(entry)) return (desired && !content_is_undecided(facts)) || entry.member_id.value != 0;
     if (entry.member_id.value == 0) return false;
     if (!desired) return true;
@@ -118,7 +118,7 @@ bool founders_suffice(const Facts& facts) {
     const auto staying = std::count_if(founders.begin(), founders.end(), [&](Ordinal ordinal) {
         const ReplicaEntry* entry = facts.record->replicas.find(ordinal);
         return entry != nullptr && entry->claim == VolumeClaim::holding &&
-               ordinal.value < facts.desired->replicas;
+               facts.desired->includes(ordinal);
     });
     return static_cast<std::size_t>(staying) >= quorum(founders.size());
 }
@@ -137,11 +137,9 @@ bool names(const std::string& initial_cluster, const ReplicaAddress& address) {
 }
 
 bool all_volumes_are_empty(const Facts& facts) {
-    if (!facts.desired || facts.desired->replicas == 0) return false;
-    const std::uint32_t founders =
-        facts.desired->policy == PodManagement::ordered ? 1 : facts.desired->replicas;
-    for (std::uint32_t i = 0; i < founders; ++i) {
-        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+    if (!facts.desired || facts.desired->is_paused()) return false;
+    for (const Ordinal founder : facts.desired->founders()) {
+        const ReplicaEntry* entry = facts.record->replicas.find(founder);
         if (entry == nullptr || entry->claim != VolumeClaim::empty) return false;
     }
     return true;
@@ -161,8 +159,7 @@ bool all_have_answered(const State& state) {
 }  // namespace
 
 bool departing(const Facts& facts) {
-    return facts.desired && facts.desired->replicas > 0 &&
-           facts.settings.self.value >= facts.desired->replicas;
+    return facts.desired && facts.desired->removes(facts.settings.self);
 }
 
 bool wants_etcd(const State& state) {
@@ -213,10 +210,10 @@ bool admission_is_known(const State& state) {
 
 std::optional<PlanView> plan_view(const State& state) {
     const Facts& facts = state.facts;
-    if (!list_is_evidence(state) || !facts.desired || facts.desired->replicas == 0)
+    if (!list_is_evidence(state) || !facts.desired || facts.desired->is_paused())
         return std::nullopt;
     PlanView view;
-    view.desired = facts.desired->replicas;
+    view.desired = facts.desired->size();
     view.version = oldest_answering(facts);
     for (const ListedMember& member : facts.list->members)
         view.members.push_back(planned(state, member));
@@ -234,7 +231,7 @@ bool work_is_visible(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || facts.record->stage != RecordStage::formed || facts.record->rebuild)
         return false;
-    if (!facts.desired || facts.desired->replicas == 0 || !some_member_serves(facts)) return false;
+    if (!facts.desired || facts.desired->is_paused() || !some_member_serves(facts)) return false;
     for (const auto& [ordinal, entry] : facts.record->replicas) {
         if (founder_is_unrecorded(*facts.record, ordinal, entry) && !asks(entry)) continue;
         if (entry_needs_lease(facts, ordinal, entry)) return true;
@@ -248,8 +245,7 @@ bool work_is_visible(const State& state) {
 
 Span silence_limit(const Facts& facts, Ordinal ordinal) {
     const Policy& policy = facts.settings.policy;
-    const bool surplus = facts.desired && facts.desired->replicas > 0 && ordinal != no_replica &&
-                         ordinal.value >= facts.desired->replicas;
+    const bool surplus = facts.desired && ordinal != no_replica && facts.desired->removes(ordinal);
     return surplus ? std::min(policy.stability_window, policy.unresponsive_after)
                    : policy.unresponsive_after;
 }
@@ -257,7 +253,7 @@ Span silence_limit(const Facts& facts, Ordinal ordinal) {
 bool quorum_is_lost(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || facts.record->stage == RecordStage::gathering) return false;
-    if (!facts.desired || facts.desired->replicas == 0 || restore_holds_etcd(facts)) return false;
+    if (!facts.desired || facts.desired->is_paused() || restore_holds_etcd(facts)) return false;
     // A cluster that still forms has no quorum to lose, as long as it can form.
     const bool only_founder_waits =
         state.replica.phase == ReplicaPhase::parked && is_sole_member(facts);

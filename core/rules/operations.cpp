@@ -27,7 +27,7 @@ std::optional<Ordinal> reliable_replica_of(const Facts& facts, const ListedMembe
     const auto ordinal = ordinal_of(facts, member);
     if (member.learner || !ordinal || ordinal == facts.settings.self) return std::nullopt;
     if (!serves(facts, *ordinal) || facts.diverged.contains(member.id)) return std::nullopt;
-    return ordinal->value < facts.desired->replicas ? ordinal : std::nullopt;
+    return facts.desired->includes(*ordinal) ? ordinal : std::nullopt;
 }
 
 }  // namespace
@@ -57,8 +57,8 @@ std::string refusal_of(const Operation& request, const Facts& facts) {
             return "another operation is under way: " + running->title;
     const auto* restore = std::get_if<Restore>(&request.what);
     const auto replica = restore != nullptr ? restore->seed : std::get<Rollout>(request.what).only;
-    if (facts.desired->replicas == 0) return "the cluster is paused";
-    if (replica && replica->value >= facts.desired->replicas)
+    if (facts.desired->is_paused()) return "the cluster is paused";
+    if (replica && !facts.desired->includes(*replica))
         return "replica " + std::to_string(replica->value) + " is beyond the desired replica count";
     if (restore == nullptr)
         return facts.record && is_founded(*facts.record) ? "" : "there is no cluster yet";
@@ -131,23 +131,23 @@ std::vector<Ordinal> outdated_replicas(const Facts& facts) {
     const Rollout* rollout = running_rollout(facts);
     if (rollout == nullptr || !facts.desired) return outdated;
     const Operation& operation = *facts.record->operation;
-    for (std::uint32_t i = 0; i < facts.desired->replicas; ++i) {
-        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+    for (const Ordinal replica : facts.desired->ordinals()) {
+        const ReplicaEntry* entry = facts.record->replicas.find(replica);
         const bool runs_it = entry != nullptr && entry->generation == operation.id;
-        if (is_in_scope(*rollout, Ordinal{i}) && runs_it == is_withdrawn(operation))
-            outdated.push_back(Ordinal{i});
+        if (is_in_scope(*rollout, replica) && runs_it == is_withdrawn(operation))
+            outdated.push_back(replica);
     }
     return outdated;
 }
 
 std::optional<Ordinal> unready_replica(const Facts& facts, Ordinal except) {
-    for (std::uint32_t i = 0; i < facts.desired->replicas; ++i) {
-        if (Ordinal{i} == except) continue;
-        const ReplicaEntry* entry = facts.record->replicas.find(Ordinal{i});
+    for (const Ordinal replica : facts.desired->ordinals()) {
+        if (replica == except) continue;
+        const ReplicaEntry* entry = facts.record->replicas.find(replica);
         const bool has_reported =
             running_rollout(facts) == nullptr ||
             (entry != nullptr && entry->ready_for == facts.record->operation->id);
-        if (!has_reported || !serves(facts, Ordinal{i})) return Ordinal{i};
+        if (!has_reported || !serves(facts, replica)) return replica;
     }
     return std::nullopt;
 }
@@ -161,8 +161,7 @@ bool quorum_can_spare_own_member(const State& state) {
         static_cast<std::size_t>(std::ranges::count_if(list->members, [&](const auto& member) {
             return reliable_replica_of(facts, member).has_value();
         }));
-    if (facts.desired->replicas < 3 && voters <= facts.desired->replicas)
-        return reliable + 1 >= voters;
+    if (facts.desired->size() < 3 && voters <= facts.desired->size()) return reliable + 1 >= voters;
     return reliable >= quorum(voters);
 }
 

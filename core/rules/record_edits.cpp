@@ -103,13 +103,9 @@ ClusterRecord with_founders(const Facts& facts) {
     record.founders.clear();
     for (auto& [ordinal, entry] : record.replicas)
         entry.answers = Nonce{};
-    // OrderedReady starts replica 1 only when 0 is ready, so 0 must be able to form the cluster
-    // alone.
-    const std::uint32_t founders =
-        facts.desired->policy == PodManagement::ordered ? 1 : facts.desired->replicas;
-    for (std::uint32_t i = 0; i < founders; ++i) {
-        record.founders.push_back(Ordinal{i});
-        record.replicas[Ordinal{i}].claim = VolumeClaim::holding;
+    for (const Ordinal founder : facts.desired->founders()) {
+        record.founders.push_back(founder);
+        record.replicas[founder].claim = VolumeClaim::holding;
     }
     return record;
 }
@@ -305,8 +301,8 @@ ClusterRecord with_new_epoch(const Facts& facts) {
 std::string initial_cluster(const Facts& facts, const std::vector<Ordinal>& founders) {
     std::string text;
     for (const Ordinal ordinal : founders) {
-        if (ordinal.value >= facts.settings.addresses.size()) continue;  // a record edited by hand
-        const ReplicaAddress& address = facts.settings.addresses[ordinal.value];
+        if (ordinal.value >= facts.settings.addressable()) continue;  // a record edited by hand
+        const ReplicaAddress& address = facts.settings.address_of(ordinal);
         join(text, address.name, address.peer_url);
     }
     return text;
@@ -316,8 +312,7 @@ std::string initial_cluster(const Facts& facts, const MemberList& list) {
     std::string text;
     for (const ListedMember& member : list.members) {
         const auto ordinal = ordinal_of(facts, member);
-        const std::string& name =
-            ordinal ? facts.settings.addresses[ordinal->value].name : member.name;
+        const std::string& name = ordinal ? facts.settings.address_of(*ordinal).name : member.name;
         for (const std::string& url : member.peer_urls)
             join(text, name, url);
     }

@@ -78,11 +78,11 @@ std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
 }
 
 bool survivor_is_scaled_away(const RecoveryPlan& plan, const Desired& desired) {
-    return plan.survivors.front().ordinal.value >= desired.replicas;
+    return !desired.includes(plan.survivors.front().ordinal);
 }
 
 bool rebuild_is_free(const RecoveryPlan& plan, const Desired& desired) {
-    return !plan.may_lose && desired.replicas == 1 && !survivor_is_scaled_away(plan, desired);
+    return !plan.may_lose && desired.size() == 1 && !survivor_is_scaled_away(plan, desired);
 }
 
 }  // namespace quorate

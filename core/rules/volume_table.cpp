@@ -242,7 +242,7 @@ bool condemned_data_is_gone(const State& state) {
     const ReplicaEntry* entry = own_entry(facts);
     // A replica that is no longer desired asks once, so that the others know that its member is
     // lost.
-    const bool desired = facts.settings.self.value < facts.desired->replicas;
+    const bool desired = facts.desired->includes(facts.settings.self);
     return entry != nullptr && (desired || entry->claim != VolumeClaim::wants_admission);
 }
 bool condemned_data_is_to_be_replaced(const State& state) {
@@ -611,8 +611,8 @@ bool leads_to_a_start(VolumeVerdict verdict) {
 
 RecoveryCase case_of(const Facts& facts) {
     RecoveryCase input;
-    input.paused = facts.desired->replicas == 0;
-    input.wanted = facts.settings.self.value < facts.desired->replicas;
+    input.paused = facts.desired->is_paused();
+    input.wanted = facts.desired->includes(facts.settings.self);
     input.data = has_data(facts);
     input.founded = facts.record && facts.record->stage != RecordStage::gathering;
     if (!input.founded) return input;
