@@ -117,6 +117,10 @@ bool is_sole_member(const Facts& facts) {
         });
 }
 
+bool awaits_adoption(const State& state) {
+    return state.facts.found_etcd && state.replica.phase != ReplicaPhase::serving;
+}
+
 bool etcd_was_removed(const Facts& facts) {
     return facts.last_exit && facts.last_exit->exit_class == ExitClass::removed;
 }

@@ -5,6 +5,7 @@ mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
   'core/facts/doubts.cpp', 'core/facts/evidence.cpp', 'core/facts/fold.cpp', 'core/facts/growth.cpp', 'core/facts/judging.cpp', 'core/facts/memory.cpp',
+  'core/facts/fold_outcome.cpp', 'core/facts/fold_record.cpp',
   'core/lifecycles/alarm.cpp', 'core/lifecycles/lease.cpp', 'core/lifecycles/cluster.cpp', 'core/lifecycles/member.cpp',
   'core/lifecycles/process.cpp', 'core/lifecycles/membership_change.cpp', 'core/lifecycles/replica.cpp', 'core/lifecycles/space.cpp',
   'core/lifecycles/volume.cpp', 'core/rules/content.cpp', 'core/rules/identity.cpp', 'core/rules/intent.cpp', 'core/rules/looking.cpp',

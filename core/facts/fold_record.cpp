@@ -1,0 +1,115 @@
+#include "core/facts/fold_record.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/facts/evidence.hpp"
+#include "core/facts/memory.hpp"
+
+namespace quorate {
+namespace {
+
+// `seen` is older than `known`, or missing. A record of replicas that gather for another cluster
+// counts as older than that of a founded one: those replicas found no record and know of no
+// cluster. A stage never returns within an epoch, whereas a revision can be reached again from an
+// older record.
+bool goes_back(const ClusterRecord& known, const std::optional<ClusterRecord>& seen) {
+    if (!seen) return true;
+    if (seen->lineage != known.lineage) return is_founded(known) && !is_founded(*seen);
+    return std::tuple(seen->epoch, seen->stage, seen->revision) <
+           std::tuple(known.epoch, known.stage, known.revision);
+}
+
+void note_behind(State& state, const std::optional<ClusterRecord>& there) {
+    Facts& facts = state.facts;
+    if (!facts.record_there) facts.record_behind_at = state.now;
+    facts.record_there = there ? there->revision : RecordRevision{};
+    facts.record_older = facts.record ? std::nullopt : there;
+}
+
+// The copy on a volume is from before its start was confirmed. An etcd that runs on the volume
+// proves that the confirmation was written.
+ClusterRecord copy_on(const VolumeIdentity& volume, const Facts& facts) {
+    ClusterRecord copy = *volume.record;
+    ReplicaEntry* entry = copy.replicas.find(volume.ordinal);
+    if (!facts.found_etcd || entry == nullptr || entry->nonce_next != volume.nonce) return copy;
+    entry->nonce = std::exchange(entry->nonce_next, Nonce{});
+    entry->high_water_final = false;
+    ++copy.revision.value;
+    return copy;
+}
+
+void take_record(State& state, const RecordSeen& seen) {
+    Facts& facts = state.facts;
+    const auto& newest = facts.record ? facts.record : facts.record_before;
+    const bool gathers_anew =
+        !facts.record && newest && seen.record && seen.record->lineage != newest->lineage;
+    if (newest && goes_back(*newest, seen.record) && !gathers_anew)
+        return note_behind(state, seen.record);
+    facts.record_there.reset();
+    facts.record_older.reset();
+    facts.record_behind_at = Instant{};
+    facts.record = seen.record;
+    if (newest_record(facts) == facts.record) facts.record_before.reset();
+    if (!facts.record || !facts.record->rebuild) {
+        facts.rebuild_seen_at = Instant{};
+        return;
+    }
+    if (facts.rebuild_seen_at == Instant{}) facts.rebuild_seen_at = state.now;
+    // An approval is valid for one order. If that order is taken back, a new one needs a new
+    // approval.
+    facts.approved_token.reset();
+}
+
+}  // namespace
+
+void vouch_for_record(State& state) {
+    Facts& facts = state.facts;
+    if (!facts.disk || !facts.disk->identity) return;
+    const VolumeIdentity& volume = *facts.disk->identity;
+    auto& before = facts.record_before;
+    // The copy on a volume without data does not count: it may be from before the first start, and
+    // what ran since is lost.
+    const bool copied = volume.record && facts.disk->shape != DiskShape::empty;
+    if (copied) {
+        ClusterRecord copy = copy_on(volume, facts);
+        if (!before || before->lineage != volume.lineage || goes_back(copy, before))
+            before = std::move(copy);
+    }
+    const bool ours = before && before->lineage == volume.lineage;
+    if (!ours || !facts.record_known || !facts.record_unreadable.empty()) return;
+    if (goes_back(*before, facts.record)) {
+        if (!facts.record_there) note_behind(state, facts.record);
+        facts.record = with_starts_since(std::move(*before), facts);
+        facts.record_older.reset();
+    }
+    before.reset();
+}
+
+void accept_older_record(Facts& facts) {
+    const auto& older = facts.record_older;
+    if (!older || older->stage != RecordStage::formed || !facts.disk ||
+        facts.disk->shape != DiskShape::empty)
+        return;
+    const bool serves =
+        std::any_of(facts.probes.begin(), facts.probes.end(), [&](const auto& probe) {
+            const MemberStatus& status = probe.second.status;
+            return status.serves && status.cluster_id == older->cluster_id;
+        });
+    if (!serves) return;
+    facts.record = std::exchange(facts.record_older, std::nullopt);
+    facts.record_before.reset();
+    facts.record_there.reset();
+    facts.record_behind_at = Instant{};
+}
+
+void fold_record(State& state, const RecordSeen& seen) {
+    state.facts.record_known = true;
+    state.facts.record_unreadable = seen.unreadable;
+    if (!seen.unreadable.empty()) return;
+    take_record(state, seen);
+    vouch_for_record(state);
+}
+
+}  // namespace quorate
