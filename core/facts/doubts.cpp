@@ -30,12 +30,20 @@ const ContentFound* finding_of(const PeerFact& peer, const Facts& facts) {
 
 // When this member was last found to agree with the others; nullopt: never. A peer's comparison may
 // be older than the first instant of this agent's clock, so no instant stands for "never".
-std::optional<Instant> agreed_at(const Facts& facts, MemberId id) {
+//
+// The clock may have missed the time between two lives of this agent. So a finding that only an
+// earlier life has heard cannot be ordered against `doubter`'s, if this life has heard that.
+std::optional<Instant> agreed_at(const Facts& facts, MemberId id,
+                                 const PeerFact* doubter = nullptr) {
+    const auto is_remembered = [&](const PeerFact& peer) {
+        return peer.content_at <= facts.started_at;
+    };
     const HashVerdict verdict = facts.judged.verdict;
     const bool decided = verdict == HashVerdict::equal || verdict == HashVerdict::minority;
     std::optional<Instant> at;
     if (decided && holds(facts.compared, id) && !facts.diverged.contains(id)) at = facts.judged.at;
     for (const auto& [ordinal, peer] : facts.peers) {
+        if (doubter != nullptr && is_remembered(peer) && !is_remembered(*doubter)) continue;
         const ContentFound* found = finding_of(peer, facts);
         if (found != nullptr && holds(found->agreed, id))
             at = std::max(at.value_or(peer.content_compared_at), peer.content_compared_at);
@@ -105,8 +113,12 @@ void take_finding(const Facts& facts, PeerFact& known, const std::optional<Conte
     const bool same = later && before->at == reported->at;
     // The report before this one did not have it. This orders it also when this agent's clock stood
     // still meanwhile.
-    const Instant made = std::max(now - std::max(reported->age, Span{}), known.at);
+    const Instant compared = now - std::max(reported->age, Span{});
+    const Instant made = std::max(compared, known.at);
     if (!same) known.content_compared_at = later ? std::max(made, known.content_compared_at) : made;
+    // An earlier life has dated it, on a clock that may have missed some time since.
+    if (same && known.at <= facts.started_at)
+        known.content_compared_at = std::min(known.content_compared_at, compared);
     known.report.content = reported;
     std::vector<MemberId>& doubted = known.report.content->doubted;
     doubted.insert(doubted.end(), left.begin(), left.end());
@@ -121,10 +133,10 @@ void keep_findings(Facts& facts, Instant absent_from, Instant absent_until) {
 
 bool peers_doubt(const State& state, MemberId id) {
     const Facts& facts = state.facts;
-    const auto agreed = agreed_at(facts, id);
     return std::any_of(facts.peers.begin(), facts.peers.end(), [&](const auto& entry) {
         const PeerFact& peer = entry.second;
         const ContentFound* found = finding_of(peer, facts);
+        const auto agreed = found != nullptr ? agreed_at(facts, id, &peer) : std::nullopt;
         return found != nullptr && holds(found->doubted, id) &&
                (!agreed || peer.content_compared_at >= *agreed) &&
                state.now < peer.content_at + doubt_lasts(facts);

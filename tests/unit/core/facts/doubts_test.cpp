@@ -183,6 +183,26 @@ TEST(PeersDoubt, OutlivesALifeOfThisAgent) {
     EXPECT_TRUE(peers_doubt(state, test::member_id(1)));
 }
 
+// Agent 2 found agreement. This agent was then away for 10 s, which its clock has missed, and
+// agent 0 found a difference 5 s before this agent came back.
+State back_with_a_clock_that_stood_still() {
+    State state = next_state(hearing(), agreeing(2, 1));
+    const Settings settings = state.facts.settings;
+    state = next_state(state, AgentStarted{settings, 9, Lineage{"fresh"}});
+    return next_state(state, doubting(0, 1, seconds(5)));
+}
+
+TEST(PeersDoubt, IsNotEndedByAnAgreementThatOnlyAnEarlierLifeHeard) {
+    EXPECT_TRUE(peers_doubt(back_with_a_clock_that_stood_still(), test::member_id(1)));
+}
+
+TEST(PeersDoubt, IsNotEndedByAnOlderAgreementThatIsReportedAgain) {
+    PeerReported again = agreeing(2, 2);
+    again.report.content->age = seconds(10);
+    EXPECT_TRUE(
+        peers_doubt(next_state(back_with_a_clock_that_stood_still(), again), test::member_id(1)));
+}
+
 TEST(PeersDoubt, OfAnotherEpochLineageOrMemberIsNone) {
     const auto ready_after = [](const auto& change) {
         PeerReported reported = doubting(0, 1);
