@@ -80,6 +80,7 @@ const std::vector<BoundaryFault>& boundary_faults() {
     using enum Fault;
     static const std::vector<BoundaryFault> all = {
         {"agent-dies", of_a_stop, there(kill_agent)},
+        {"agent-crashes", of_a_stop, there(crash_agent)},
         {"etcd-dies", of_the_rest, there(kill_etcd)},
         {"replica-dies", of_a_stop, there(hold, longer_than_every_limit)},
         {"power-loss", of_a_stop, everybody_dies},

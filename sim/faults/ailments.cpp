@@ -97,10 +97,10 @@ void Episodes::refresh_processes() {
         if (is_active(Fault::stop_clock, o)) pace[o] = Agent::standing_pace;
         if (pace[o] != agent.pace()) agent.set_pace(pace[o]);
         const bool left_over = is_active(Fault::leftover, o);
-        const Pod& pod = world_.pods[o];
-        const bool ends_with_pod = pod.phase == Pod::Phase::terminating || pod.shadowed;
-        if (left_over && !left_over_[o] && agent.alive())
-            ends_with_pod ? agent.die() : agent.leave_etcd();
+        if (left_over && !left_over_[o] && agent.alive()) {
+            felt(Fault::leftover);
+            world_.crash_agent(o);
+        }
         agent.keep_from_starting(left_over);
         left_over_[o] = left_over;
         refresh_binary(o, wrong[o]);

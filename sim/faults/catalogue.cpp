@@ -150,6 +150,8 @@ constexpr FaultKind kinds[] = {
     {unhealthy,      "unhealthy",     process, transient,     Shape::replica,        lasting, 0, 0,       ""},
     // As "delete pod", but the agent may use the grace period to wait for the quorum.
     {replace_pod,    "replace pod",   host,    operator_step, Shape::replica,        at_once, 0, 0,       ""},
+    // Only the agent's process ends. "kill agent" and "crash" end its container, and so its etcd.
+    {crash_agent,    "crash agent",   process, transient,     Shape::replica,        at_once, 0, 0,       ""},
 };
 // clang-format on
 

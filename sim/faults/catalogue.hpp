@@ -137,6 +137,7 @@ enum class Fault : std::uint8_t {
     abort,
     unhealthy,
     replace_pod,
+    crash_agent,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);

@@ -85,6 +85,10 @@ bool Episodes::apply_now(const Episode& episode) {
             if (!world_.agents[one]->alive()) return false;
             world_.kill_agent(one);
             return true;
+        case Fault::crash_agent:
+            if (!world_.agents[one]->alive()) return false;
+            world_.crash_agent(one);
+            return true;
         case Fault::crash:
             world_.agents[one]->plan_crash(
                 {static_cast<CrashPoint>(1 + episode.number % crash_points),

@@ -45,6 +45,7 @@ class Writer {
           draws_(options.seed),
           false_report_draws_(options.seed + (1ULL << 62)),
           operation_draws_(options.seed + (1ULL << 61)),
+          crash_draws_(options.seed + (1ULL << 60)),
           wanted_(tape.replicas) {
         for (std::size_t i = 0; i < faults_count; ++i) {
             const auto fault = static_cast<Fault>(i);
@@ -67,6 +68,7 @@ class Writer {
                    (asked.empty() && draws.chance(percent));
         };
         reports_falsely_ = lives_with(Fault::false_reports, false_report_draws_, 10);
+        agents_crash_ = lives_with(Fault::crash_agent, crash_draws_, 20);
         for (const Fault fault : {Fault::restore, Fault::set, Fault::restart, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
         for (const Fault fault : {Fault::abort, Fault::unhealthy, Fault::replace_pod})
@@ -83,6 +85,8 @@ class Writer {
         for (const Fault operation : operations_)
             for (std::uint64_t left = 1 + operation_draws_.below(2); left > 0; --left)
                 add_operation(operation, operation_draws_.between(begin, end));
+        for (std::uint64_t left = agents_crash_ ? 1 + crash_draws_.below(6) : 0; left > 0; --left)
+            add_crash_of_agent(begin);
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
     }
@@ -142,6 +146,17 @@ class Writer {
         episode.one =
             static_cast<std::uint8_t>(false_report_draws_.below(std::max(tape_.replicas, 1U)));
         episode.number = static_cast<std::uint32_t>(false_report_draws_.below(kind.most + 1));
+        tape_.episodes.push_back(episode);
+    }
+
+    // Soon after another fault or operation, while the agents have something to do.
+    void add_crash_of_agent(Span begin) {
+        const auto& others = tape_.episodes;
+        const Span after = others.empty() ? begin : others[crash_draws_.below(others.size())].at;
+        Episode episode;
+        episode.fault = Fault::crash_agent;
+        episode.at = std::min(std::max(after, begin) + crash_draws_.between({}, seconds(6)), end_);
+        episode.one = static_cast<std::uint8_t>(crash_draws_.below(std::max(tape_.replicas, 1U)));
         tape_.episodes.push_back(episode);
     }
 
@@ -227,11 +242,13 @@ class Writer {
     Draws draws_;
     Draws false_report_draws_;
     Draws operation_draws_;
+    Draws crash_draws_;
     std::uint64_t wanted_;
     std::array<std::uint64_t, faults_count> weights_{};
     std::uint64_t losses_left_ = 0;
     bool many_and_short_ = false;
     bool reports_falsely_ = false;     // in this life some agent sends false reports
+    bool agents_crash_ = false;        // in this life agents crash, and their etcds run on
     std::vector<Fault> operations_;    // that a person asks for in this life
     std::vector<Fault> disturbances_;  // that follow each of them
     Span end_;

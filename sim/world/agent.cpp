@@ -130,7 +130,6 @@ void Agent::start() {
 
 void Agent::leave_etcd() {
     if (!alive_) return;
-    world_.faults.felt(Fault::leftover);
     alive_ = false;
     ++life_;
     world_.agent_ended(self_);

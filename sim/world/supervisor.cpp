@@ -85,6 +85,11 @@ void World::pod_is_gone(std::uint8_t o) {
     if (claims[o].terminating) finish_claim(o);
 }
 
+void World::crash_agent(std::uint8_t o) {
+    if (pods[o].phase == Pod::Phase::terminating || pods[o].shadowed) return agents[o]->die();
+    agents[o]->leave_etcd();
+}
+
 void World::agent_ended(std::uint8_t o) {
     Pod& pod = pods[o];
     if (std::exchange(pod.shadowed, false)) return;  // the next pod starts by itself

@@ -83,6 +83,7 @@ class World final : private EtcdWatcher {
     void set_policy(PodManagement policy);
     void kill_etcd(std::uint8_t o) { cluster.end(o, ExitClass::killed); }
     void kill_agent(std::uint8_t o) { agents[o]->die(); }
+    void crash_agent(std::uint8_t o);  // its etcd runs on, unless the pod is ending
     // Replaces the agent by a newer release, which knows the observations that this one does not.
     void replace_agent(std::uint8_t o) {
         agents[o]->forget_unknown();
