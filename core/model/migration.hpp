@@ -31,7 +31,7 @@ enum class MigrationTask : std::uint8_t {
     check_fence,   // reads the newest revision of the source; fails if it takes writes
     reopen,        // makes the source take writes
     empty_target,
-    hand_over,  // lets clients switch to the target; fails only if none has switched, or ever will
+    hand_over,  // lets clients switch to the target; fails if no client has switched
 };
 
 enum class TaskOutcome : std::uint8_t {
