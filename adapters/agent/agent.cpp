@@ -2,11 +2,11 @@
 
 #include <malloc.h>
 
-#include <cstdio>
 #include <future>
 #include <utility>
 
 #include "adapters/agent/backup.hpp"
+#include "adapters/agent/certificates.hpp"
 #include "adapters/agent/control_plane.hpp"
 #include "adapters/agent/inbox.hpp"
 #include "adapters/agent/journaling.hpp"
@@ -41,15 +41,6 @@ namespace {
 // than enough. Four keep nine replicas probed within a period when some of them hang.
 constexpr std::size_t probe_threads = 4;
 constexpr std::size_t command_threads = 3;
-
-constexpr int exit_ok = 0;
-constexpr int exit_failed = 1;
-constexpr int exit_journal = 6;
-
-int fail(const Failure& failure, int code) {
-    std::fprintf(stderr, "quorate: %s: %s\n", failure.where.c_str(), failure.what.c_str());
-    return code;
-}
 
 std::optional<etcd::Tls> tls_of(const AgentConfig& config, const std::string& name) {
     if (!config.tls) return std::nullopt;
@@ -112,14 +103,15 @@ class Agent {
         if (config_.backup) backup_.emplace(loop_, tasks_, *config_.backup, logger());
     }
 
-    int run() {
+    AgentResult run() {
         // Posted first: what the store reports during the setup must come after this.
         const auto running = outbox_.find_running_etcd();
-        if (!running) return fail(running.error(), exit_failed);
+        if (!running) return ends_with(Exit::failed, running.error());
         post(AgentStarted{settings_, random_number(), random_uuid(), *running});
         if (config_.restore.request) post(OperationRequested{*config_.restore.request});
-        if (auto watched = feed_.start(); !watched) return fail(watched.error(), exit_failed);
-        if (auto served = reporter_.start(); !served) return fail(served.error(), exit_failed);
+        if (auto watched = feed_.start(); !watched) return ends_with(Exit::failed, watched.error());
+        if (auto served = reporter_.start(); !served)
+            return ends_with(Exit::failed, served.error());
         stop_.listen();
         tick();
         health_.start();
@@ -135,7 +127,7 @@ class Agent {
         control_plane_.kill();
         backup_.reset();
         outbox_.abandon_etcd();
-        return exit_code_;
+        return ended_;
     }
 
   private:
@@ -253,11 +245,11 @@ class Agent {
 
     void journal_failed(const std::string& why) {
         log_->line(log::Level::error, "the journal cannot be written: " + why);
-        std::fprintf(stderr,
-                     "quorate: replica %u: the journal cannot be written: %s; free up space on "
-                     "the volume, or repair it; the agent stops and will be started again\n",
-                     config_.self.value, why.c_str());
-        exit_code_ = exit_journal;
+        ended_ = ends_with(Exit::journal, {FailureKind::unavailable,
+                                           "the journal cannot be written: " + why +
+                                               "; free up space on the volume, or repair it; the "
+                                               "agent stops and will be started again",
+                                           "replica " + std::to_string(config_.self.value)});
         loop_.stop();
     }
 
@@ -315,12 +307,10 @@ class Agent {
     ControlPlane control_plane_;
     std::optional<Backup> backup_;
     bool leaves_ = false;
-    int exit_code_ = exit_ok;
+    AgentResult ended_;
 };
 
-}  // namespace
-
-int run_agent(AgentConfig config, Place& place, const Preparation& prepare) {
+AgentResult start_and_run(AgentConfig config, Place& place) {
     // The agent has thirty threads that mostly wait. With one malloc arena each, they would hold
     // memory that none of them uses.
     ::mallopt(M_ARENA_MAX, 2);
@@ -330,28 +320,37 @@ int run_agent(AgentConfig config, Place& place, const Preparation& prepare) {
         std::error_code error;
         std::filesystem::create_directories(file.parent_path(), error);
         if (error)
-            return fail({FailureKind::refused, error.message(), file.parent_path()}, exit_failed);
+            return ends_with(Exit::failed,
+                             {FailureKind::refused, error.message(), file.parent_path()});
     }
     for (const std::filesystem::path& of_earlier_releases :
          {paths.journal, paths.etcd_log.parent_path()})
         keep_private(of_earlier_releases);
     auto lock = machine::FileLock::attempt(paths.lock);
-    if (!lock) return fail(lock.error(), exit_failed);
+    if (!lock) return ends_with(Exit::failed, lock.error());
     auto log = paths.agent_log.empty() ? log::Log::to_stderr() : log::Log::open(paths.agent_log);
-    if (!log) return fail(log.error(), exit_failed);
+    if (!log) return ends_with(Exit::failed, log.error());
     auto opening = std::async(
         std::launch::async,
         [journal = paths.journal, max = Bytes{config.journal_bytes_max},
          owner = config.network.members.at(config.self.value).name, release = config.release] {
             return Journaling::open(journal, owner, release, max, clock::wall());
         });
-    if (const int code = prepare ? prepare(config) : exit_ok; code != exit_ok) return code;
+    if (auto prepared = place.prepare(config); !prepared) return prepared;
     auto opened = opening.get();
-    if (!opened) return fail(opened.error(), exit_journal);
+    if (!opened) return ends_with(Exit::journal, opened.error());
     if (!opened->note.empty()) (*log)->line(log::Level::warning, opened->note);
     Agent agent(config, place, std::move(*log), std::move(opened->journal),
                 std::move(opened->state));
     return agent.run();
+}
+
+}  // namespace
+
+AgentResult run_agent(Place& place, const std::string& release) {
+    AgentConfig config = place.config();
+    config.release = release;
+    return place.finish(start_and_run(std::move(config), place));
 }
 
 }  // namespace quorate::agent

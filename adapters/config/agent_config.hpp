@@ -12,6 +12,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/config/backup_settings.hpp"
 #include "adapters/config/paths.hpp"
+#include "adapters/config/settings.hpp"
 #include "core/model/operation.hpp"
 #include "core/model/policy.hpp"
 #include "core/rules/backoff.hpp"
@@ -93,5 +94,8 @@ struct AgentConfig {
     RestoreSpec restore;
     std::optional<CertificatesSpec> certificates;  // none: another program manages them
 };
+
+// With the values that a person has chosen; the place adds the rest.
+AgentConfig config_with(const Choices& choices);
 
 }  // namespace quorate::agent

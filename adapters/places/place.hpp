@@ -1,31 +1,52 @@
-// The place in which an agent runs: all that differs for it between one machine and a pod. The
-// agent never asks which one it is. Both pass the same tests (tests/contract/store).
+// The place in which an agent runs: all that differs for it between one machine and a pod, from its
+// configuration to the meaning of SIGTERM. The agent never asks which one it is. Both pass the same
+// tests (tests/contract/store).
 //
-//                   machine_place.hpp         pod_place.hpp
-//     paths         the cluster's directory   the volume, and the pod's /run
-//     network       ports on 127.0.0.1        names of the headless Service
-//     store         files                     StatefulSet, ConfigMap, Lease
-//     a stop        begins at once            waits until the quorum can spare the member
-//     people read   only the log              also Events and the pod's conditions
+//                   machine/machine_place.hpp   pod/pod_place.hpp
+//     settings      cluster/setup.json          the chart's ConfigMap
+//     paths         the cluster's directory     the volume, and the pod's /run
+//     network       ports on 127.0.0.1          names of the headless Service
+//     CA            the directory pki           a Secret
+//     store         files                       StatefulSet, ConfigMap, Lease
+//     a stop        begins at once              waits until the quorum can spare the member
+//     people read   only the log                also Events and the pod's conditions
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "adapters/base/conditions.hpp"
+#include "adapters/base/exit_code.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/notices.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/stop_terms.hpp"
-#include "adapters/config/paths.hpp"
+#include "adapters/config/agent_config.hpp"
 
 namespace quorate::agent {
+
+// Why an agent did not start or did not end by its own decision, and the exit code of its process.
+struct AgentFailure {
+    Exit exit = Exit::failed;
+    Failure cause;
+};
+using AgentResult = tl::expected<void, AgentFailure>;
+
+inline tl::unexpected<AgentFailure> ends_with(Exit exit, Failure cause) {
+    return tl::unexpected(AgentFailure{exit, std::move(cause)});
+}
 
 class Place {
   public:
     virtual ~Place() = default;
 
-    virtual Paths paths() const = 0;
-    virtual Network network() const = 0;
+    // What the agent is started with, as far as that is known without waiting.
+    virtual AgentConfig config() const = 0;
+    // Completes it, except for `self`, `paths` and the size of the journal. It may wait for the
+    // network; the agent holds its lock by then, and opens its journal meanwhile.
+    virtual AgentResult prepare(AgentConfig& config) = 0;
+    // Called last, however far the agent came. Returns how its process is to end.
+    virtual AgentResult finish(AgentResult ended) = 0;
 
     virtual std::shared_ptr<RecordStore> store() const = 0;
     // Reports the changes of the store on this loop.

@@ -123,7 +123,7 @@ Result<bool> apply_in_private_etcd(const LogReplay& replay,
     if (!last) return tl::unexpected(last.error());
     // Without certificates every user of the machine could read the Secrets meanwhile.
     const fs::path keys = replay.scratch / "pki";
-    if (auto made = pki::ensure_pki(keys, names_on_one_machine); !made)
+    if (auto made = pki::ensure_pki(keys, loopback_names); !made)
         return tl::unexpected(made.error());
     if (const auto ran = PrivateEtcd::start(
             {replay.etcd.path, data.path(), log, member.name, keys, {"--quota-backend-bytes=-1"}},

@@ -109,7 +109,7 @@ Result<ServingMember> member_of_copy(const std::string& etcd, const fs::path& sc
     if (auto kept = disk::commit_whole_log(scratch / "data" / "member" / "wal"); !kept)
         return tl::unexpected(kept.error());
     // Without certificates every user of the machine could read the Secrets meanwhile.
-    if (auto made = pki::ensure_pki(scratch / "pki", names_on_one_machine); !made)
+    if (auto made = pki::ensure_pki(scratch / "pki", loopback_names); !made)
         return tl::unexpected(made.error());
     auto started = PrivateEtcd::start({program->path,
                                        scratch / "data",

@@ -74,7 +74,7 @@ Result<revisions::Content> verify_snapshot(store::ObjectStore& store,
         *tool, {db, scratch / "restored", scratch / "restore.log", name, peer_url, name}, deadline);
     if (!restored) return tl::unexpected(restored.error());
     // Without certificates every user of the machine could read the Secrets meanwhile.
-    if (auto made = pki::ensure_pki(scratch / "pki", names_on_one_machine); !made)
+    if (auto made = pki::ensure_pki(scratch / "pki", loopback_names); !made)
         return tl::unexpected(made.error());
     auto etcd = PrivateEtcd::start({how.etcd,
                                     scratch / "restored",

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "adapters/base/units.hpp"
+#include "adapters/machine/layout.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/explain.hpp"

@@ -67,6 +67,10 @@ class Includes(unittest.TestCase):
             self.assertIn("may not include",
                           self.said("tools/quorate/kubernetes/a.cpp", f'#include "{header}"\n'))
 
+    def test_the_agent_does_not_know_its_place(self):
+        self.assertIn("may not include", self.said("adapters/agent/a.cpp",
+                                                   '#include "adapters/places/pod/identity.hpp"\n'))
+
     def test_an_adapter_does_not_know_another(self):
         self.assertIn("may not include", self.said("adapters/disk/a.cpp",
                                                    '#include "adapters/etcd/client.hpp"\n'))

@@ -13,6 +13,9 @@ import source
 # A folder may include itself and these. A folder that is not listed may include no other folder.
 PURE = ["core/base", "core/model", "core/facts", "core/rules", "core/lifecycles", "core"]
 EDGE = ["core/base", "core/model", "core/wire", "core/engine", "adapters/base", "adapters/clock"]
+PLACE = EDGE + ["adapters/agent", "adapters/config", "adapters/disk", "adapters/http", "adapters/machine",
+                "adapters/migration", "adapters/pki", "adapters/places", "adapters/process", "adapters/seed",
+                "adapters/status", "core/rules"]
 SIM = PURE + ["core/wire", "core/engine"]
 ARROWS = {
     "core/base": [],
@@ -30,7 +33,7 @@ ARROWS = {
     "adapters/etcd": EDGE + ["adapters/http"],
     "adapters/journal": EDGE,
     "adapters/http": EDGE,
-    "adapters/places": EDGE + ["adapters/config", "adapters/machine", "adapters/kube"],
+    "adapters/places": EDGE + ["adapters/config"],
     "adapters/kube": EDGE + ["adapters/machine", "adapters/pki"],
     "adapters/machine": EDGE,
     "adapters/log": EDGE + ["core"],
@@ -58,10 +61,9 @@ ARROWS = {
                                       "adapters/metrics", "adapters/pki", "adapters/process",
                                       "adapters/machine", "adapters/seed"],
     # A place puts an agent together, so it stands above it. The agent sees only adapters/places.
-    "adapters/places/machine": EDGE + ["adapters/api", "adapters/backup", "adapters/config", "adapters/disk",
-                                       "adapters/http", "adapters/machine", "adapters/migration",
-                                       "adapters/object_store", "adapters/pki", "adapters/process",
-                                       "adapters/seed", "adapters/status"],
+    "adapters/places/machine": PLACE + ["adapters/api", "adapters/backup", "adapters/object_store"],
+    "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
+                                    "adapters/revisions/import"],
     "replay": SIM,
     "incident": SIM + ["replay"],
 }
@@ -117,6 +119,8 @@ def is_pure(folder):
 def may_include(folder, target):
     if folder == target:
         return True
+    if folder == "adapters/agent" and target.startswith("adapters/places/"):
+        return False
     for prefix, seen in WIDE:
         if folder == prefix or folder.startswith(prefix + "/"):
             return any(target == one or target.startswith(one + "/") for one in seen)

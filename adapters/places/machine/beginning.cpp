@@ -83,7 +83,7 @@ Result<void> drop_beginning(const Layout& layout) {
     return remove_tree(beginning_folder(layout));
 }
 
-agent::RestoreSpec restore_on_one_machine(const Layout& layout, Ordinal self) {
+agent::RestoreSpec restore_spec_of(const Layout& layout, Ordinal self) {
     agent::RestoreSpec restore{.program = own_program(), .beginning = beginning_folder(layout)};
     if (self != Ordinal{0} || !present(restore.beginning)) return restore;
     restore.begins_with = beginning_title;

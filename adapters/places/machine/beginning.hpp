@@ -38,6 +38,6 @@ Result<std::string> stage_beginning(const Layout& layout, const agent::RestoreSo
 Result<void> drop_beginning(const Layout& layout);
 
 // For the agent of this replica.
-agent::RestoreSpec restore_on_one_machine(const Layout& layout, Ordinal self);
+agent::RestoreSpec restore_spec_of(const Layout& layout, Ordinal self);
 
 }  // namespace quorate::machine

@@ -8,8 +8,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
-#include "adapters/config/paths.hpp"
 #include "adapters/disk/volume.hpp"
+#include "adapters/places/machine/addresses.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::machine {
@@ -67,7 +67,7 @@ std::optional<Addresses> addresses_of(const std::vector<ListedMember>& members) 
         std::from_chars(url.data() + url.rfind(':') + 1, url.data() + url.size(), port);
         const Ports from_zero = ports_of(0, name->ordinal);
         found.port_base = static_cast<std::uint16_t>(port - from_zero.peer);
-        const auto expected = agent::members_on_one_machine(found.port_base, found.tls);
+        const auto expected = members_of(found.port_base, found.tls);
         if (expected[name->ordinal.value].peer_url == url) return found;
     }
     return std::nullopt;

@@ -38,7 +38,7 @@ using std::chrono::milliseconds;
 constexpr auto lived_well = std::chrono::seconds(10);     // running this long resets the back-off
 constexpr auto started_well = std::chrono::seconds(1);    // a sooner exit is no planned restart
 constexpr auto ready_look = milliseconds(200);            // ordered: is the one before ready?
-constexpr auto slow_look = milliseconds(1'000);           // the delay when an inotify event is lost
+constexpr auto idle_look = milliseconds(1'000);           // the delay when an inotify event is lost
 constexpr auto vote_look = std::chrono::seconds(1);       // is the member removed?
 constexpr auto followers_lead = std::chrono::seconds(2);  // at most; then the leader is stopped
 constexpr Span ready_deadline = quorate::milliseconds(500);
@@ -320,7 +320,7 @@ void Supervisor::tend_etcd_without_agent(std::uint32_t ordinal) {
     const bool ran = std::exchange(slot.etcd_is_alone, etcd.has_value());
     if (slot.pid == 0 && (etcd ? now >= slot.etcd_log_at : ran)) {
         process::move_output_to_log(pid_file, layout_.etcd_log(Ordinal{ordinal}));
-        slot.etcd_log_at = now + slow_look;
+        slot.etcd_log_at = now + idle_look;
     }
     if (!etcd || is_to_run(ordinal) || (!desired_ && stops_ == 0)) {
         slot.etcd_kill_at.reset();
@@ -392,7 +392,7 @@ bool Supervisor::all_gone() const {
 // The time until the next deadline.
 int Supervisor::wait_ms() const {
     const auto now = Clock::now();
-    Clock::duration wait = endpoints_ < wanted() ? ready_look / 2 : slow_look;
+    Clock::duration wait = endpoints_ < wanted() ? ready_look / 2 : idle_look;
     for (std::uint32_t i = 0; i < slots_.size(); ++i) {
         const Slot& slot = slots_[i];
         if (slot.pid != 0 && slot.ending && !slot.killed) wait = std::min(wait, slot.kill_at - now);

@@ -91,7 +91,7 @@ release: {{ .Release.Name }}
 {{- toPrettyJson $settings }}
 {{- end }}
 
-{{- /* quorate.beginFrom, as the variables of tools/quorate/restore/begin_in_pod.hpp. */}}
+{{- /* quorate.beginFrom, as the variables of adapters/places/pod/beginning.hpp. */}}
 {{- define "quorate.beginVariables" -}}
 {{- $from := .Values.quorate.beginFrom }}
 {{- if and $from.empty $from.store }}

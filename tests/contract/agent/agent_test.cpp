@@ -14,7 +14,7 @@
 
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/store.hpp"
-#include "adapters/places/machine_place.hpp"
+#include "adapters/places/machine/machine_place.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tests/e2e/support/ports.hpp"
@@ -70,13 +70,12 @@ struct AgentTest : testing::Test {
     }
 
     AgentConfig config(const std::string& script) const {
-        AgentConfig config;
-        config.paths = paths_on_one_machine(layout, config.self);
-        config.network = network_on_one_machine(
-            ports.base(), false, config.self, {peer::UnixSocket{layout.peer_socket(config.self)}});
+        machine::Setup setup;
+        setup.tls = false;
+        setup.port_base = ports.base();
+        AgentConfig config = machine::config_of(layout, Ordinal{0}, setup);
         config.etcd = etcd;
         config.etcd_version = {3, 4, 23};
-        config.tls = false;
         config.policy.peers_wait = peers_wait;
         config.policy.probe_period = milliseconds(100);
         SideProgramSpec spec;
@@ -93,8 +92,9 @@ struct AgentTest : testing::Test {
         const AgentConfig with = config(script);
         agent = test::Process(::fork());
         if (agent.pid() != 0) return;
-        MachinePlace place({layout, with.self, ports.base(), false});
-        ::_exit(run_agent(with, place));
+        machine::MachinePlace place(layout, with, {});
+        const AgentResult ended = run_agent(place, "test");
+        ::_exit(static_cast<int>(ended ? Exit::ok : ended.error().exit));
     }
 
     fs::path out() const { return layout.root() / "out"; }

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "adapters/agent/crash_loop.hpp"
+#include "adapters/places/pod/identity.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::agent {
@@ -20,7 +21,7 @@ struct OutOfMemory : testing::Test {
     Finding problem_in_a_pod(PodManagement policy) {
         AgentConfig config;
         config.home = "space/db";
-        config.network = network_in_pod({"db", "db-headless", "space"});
+        config.network = pod::network_of({{"db", "space"}, "db-headless", Ordinal{0}});
         return causes::out_of_memory(config, group().limit(), policy);
     }
     std::string in_a_pod() {

@@ -1,9 +1,9 @@
 host_test = executable('host_test', 'certificates_test.cpp', 'conditions_test.cpp', 'side_program_test.cpp', 'names_test.cpp',
   'notices_test.cpp', 'outbox_test.cpp', 'prober_test.cpp', 'quota_test.cpp', 'causes_test.cpp',
-  include_directories: root, override_options: together, link_with: [adapters_agent, test_etcd],
+  include_directories: root, override_options: together, link_with: [adapters_pod_place, test_etcd],
   dependencies: [gtest_main, gmock, boost, threads])
 test('host', host_test, suite: 'contract', timeout: 600)
 
 test('agent', executable('agent_test', 'agent_test.cpp', '../../e2e/support/ports.cpp',
-  include_directories: root, link_with: [adapters_agent, test_process], dependencies: [gtest_main, boost, threads]),
+  include_directories: root, link_with: [adapters_machine_place, test_process], dependencies: [gtest_main, boost, threads]),
   suite: 'contract', timeout: 300)

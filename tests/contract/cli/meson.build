@@ -12,7 +12,7 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
 endforeach
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
-  include_directories: root, link_with: [quorate_cli, adapters_agent, adapters_places], dependencies: [json, threads])
+  include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
   'stopped_etcd_test.cpp', 'restored_data_test.cpp',
   include_directories: root, override_options: together,

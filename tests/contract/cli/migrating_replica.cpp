@@ -7,11 +7,11 @@
 #include <sstream>
 
 #include "adapters/agent/agent.hpp"
-#include "adapters/places/machine_place.hpp"
+#include "adapters/places/machine/machine_place.hpp"
+#include "adapters/places/pod/migration.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "tests/support/environment.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/migration/in_pod.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -33,9 +33,9 @@ class Printed final : public Notices, public Conditions {
     std::set<std::string> types_;
 };
 
-std::optional<DeployedEtcd> deployed_in(const Words& words) {
+std::optional<pod::DeployedEtcd> deployed_in(const Words& words) {
     if (words.size() < 5) return std::nullopt;
-    DeployedEtcd deployed{{}, {}, consent_of(words[4]).value()};
+    pod::DeployedEtcd deployed{{}, {}, consent_of(words[4]).value()};
     std::istringstream urls(words[3]);
     for (std::string url; urls >> url;)
         deployed.members.push_back(url);
@@ -43,13 +43,25 @@ std::optional<DeployedEtcd> deployed_in(const Words& words) {
     return deployed;
 }
 
-// A machine with the channels to people that a pod has.
+// A machine with the migration and the channels to people that a pod has.
 class PrintingPlace final : public agent::Place {
   public:
-    explicit PrintingPlace(agent::MachinePlace::Spec spec) : machine_(std::move(spec)) {}
+    PrintingPlace(const machine::Layout& layout, agent::AgentConfig config,
+                  std::optional<pod::DeployedEtcd> deployed)
+        : machine_(layout, std::move(config), warn),
+          migration_(std::move(deployed), machine_.store(), printed_, warn) {}
 
-    agent::Paths paths() const override { return machine_.paths(); }
-    agent::Network network() const override { return machine_.network(); }
+    agent::AgentConfig config() const override { return machine_.config(); }
+    agent::AgentResult prepare(agent::AgentConfig& config) override {
+        if (auto begun = migration_.begin(config); !begun)
+            return agent::ends_with(Exit::snapshot, begun.error());
+        std::cout << "starts its agent" << std::endl;
+        return {};
+    }
+    agent::AgentResult finish(agent::AgentResult ended) override {
+        const auto migrated = migration_.end();
+        return migrated ? ended : agent::ends_with(Exit::snapshot, migrated.error());
+    }
     std::shared_ptr<RecordStore> store() const override { return machine_.store(); }
     std::unique_ptr<StoreWatch> watch(Loop& loop) const override { return machine_.watch(loop); }
     Result<StopTerms> stop_terms() override { return machine_.stop_terms(); }
@@ -58,19 +70,19 @@ class PrintingPlace final : public agent::Place {
     std::shared_ptr<Conditions> conditions() const override { return conditions_; }
 
   private:
-    agent::MachinePlace machine_;
+    machine::MachinePlace machine_;
     const std::shared_ptr<Printed> printed_ = std::make_shared<Printed>();
     const std::shared_ptr<Conditions> conditions_ =
-        with_migrated(printed_, {machine_.paths().volume});
+        pod::with_migrated(printed_, {machine_.config().paths.volume});
+    pod::PodMigration migration_;
 };
 
-agent::AgentConfig config_at(const agent::Place& place, Ordinal self) {
+agent::AgentConfig config_at(const machine::Layout& layout, Ordinal self, std::uint16_t port_base) {
     const auto etcd = process::find_etcd(test::variable("QUORATE_ETCD")).value();
-    agent::AgentConfig config;
-    config.self = self;
-    config.tls = false;
-    config.paths = place.paths();
-    config.network = place.network();
+    machine::Setup setup;
+    setup.tls = false;
+    setup.port_base = port_base;
+    agent::AgentConfig config = machine::config_of(layout, self, setup);
     config.etcd = etcd.path;
     config.etcd_version = etcd.version;
     config.restore.program = test::variable("QUORATE_BINARY");
@@ -84,18 +96,11 @@ agent::AgentConfig config_at(const agent::Place& place, Ordinal self) {
 
 int run_replica(const Words& words) {
     const Ordinal self{static_cast<std::uint32_t>(std::stoi(words[2]))};
-    PrintingPlace place(
-        {machine::Layout(words[0]), self, static_cast<std::uint16_t>(std::stoi(words[1])), false});
-    PodMigration migration(deployed_in(words), place.store(), place.notices());
-    const auto prepare = [&](agent::AgentConfig& agent) {
-        if (auto begun = migration.begin(agent); !begun)
-            return static_cast<int>(fail(Exit::snapshot, begun.error()));
-        std::cout << "starts its agent" << std::endl;
-        return 0;
-    };
-    const int code = agent::run_agent(config_at(place, self), place, prepare);
-    const auto ended = migration.end();
-    return ended ? code : static_cast<int>(fail(Exit::snapshot, ended.error()));
+    const machine::Layout layout(words[0]);
+    const auto port_base = static_cast<std::uint16_t>(std::stoi(words[1]));
+    PrintingPlace place(layout, config_at(layout, self, port_base), deployed_in(words));
+    const auto ended = agent::run_agent(place, "test");
+    return static_cast<int>(ended ? Exit::ok : fail(ended.error().exit, ended.error().cause));
 }
 
 }  // namespace

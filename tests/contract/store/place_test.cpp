@@ -5,8 +5,8 @@
 #include <set>
 
 #include "adapters/machine/desired.hpp"
-#include "adapters/places/machine_place.hpp"
-#include "adapters/places/pod_place.hpp"
+#include "adapters/places/machine/machine_place.hpp"
+#include "adapters/places/pod/pod_place.hpp"
 #include "core/base/limits.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
@@ -22,7 +22,10 @@ class OnOneMachine {
     static constexpr bool needs_server = false;
 
     std::unique_ptr<Place> place(std::uint32_t self) const {
-        return std::make_unique<MachinePlace>(MachinePlace::Spec{layout_, Ordinal{self}, 20'000});
+        machine::Setup setup;
+        setup.tls = false;
+        return std::make_unique<machine::MachinePlace>(
+            layout_, machine::config_of(layout_, Ordinal{self}, setup), Warn());
     }
     void desire(std::uint32_t replicas) const {
         std::filesystem::create_directories(layout_.cluster());
@@ -40,15 +43,16 @@ class InPods {
     static constexpr bool needs_server = true;
 
     std::unique_ptr<Place> place(std::uint32_t self, const std::string& user = "admin") const {
-        return std::make_unique<PodPlace>(PodPlace::Spec{.client = shared_server().client(user),
-                                                         .names = names_,
-                                                         .service = "q-headless",
-                                                         .self = Ordinal{self},
-                                                         .uid = "",
-                                                         .data = dir_ / "data",
-                                                         .run = machine::Layout(dir_ / "run"),
-                                                         .desired_wait = Span{},
-                                                         .call_deadline = patience});
+        const pod::Pod own{names_, "q-headless", Ordinal{self}};
+        AgentConfig config;
+        config.network = network_of(own);
+        config.desired_wait = Span{};
+        return std::make_unique<pod::PodPlace>(
+            pod::PodPlace::Spec{.client = shared_server().client(user),
+                                .pod = own,
+                                .config = config,
+                                .warn = {},
+                                .call_deadline = patience});
     }
     void desire(std::uint32_t replicas, const std::string& policy = "Parallel") const {
         const auto client = shared_server().client();
@@ -84,7 +88,6 @@ class InPods {
         test::run(words);
     }
 
-    test::TempDir dir_;
     kube::Names names_{"q", kube::test::fresh_name()};
 };
 
@@ -101,13 +104,13 @@ using PlaceForms = testing::Types<OnOneMachine, InPods>;
 TYPED_TEST_SUITE(EachPlace, PlaceForms);
 
 TYPED_TEST(EachPlace, GivesEveryReplicaAnAddressThatAllAgreeOn) {
-    const Network network = this->form.place(0)->network();
+    const Network network = this->form.place(0)->config().network;
     std::set<std::string> urls;
     for (const ReplicaAddress& member : network.members)
         urls.insert({member.peer_url, member.client_url});
     EXPECT_EQ(urls.size(), 2 * limits::replicas_max);
     EXPECT_EQ(network.agents.size(), limits::replicas_max);
-    EXPECT_EQ(this->form.place(1)->network().members, network.members);
+    EXPECT_EQ(this->form.place(1)->config().network.members, network.members);
 }
 
 TYPED_TEST(EachPlace, ReportsTheDesiredReplicasAndTheWriteOfAnotherAgent) {

@@ -3,10 +3,10 @@
 #include <memory>
 
 #include "adapters/base/full_disk.hpp"
+#include "adapters/places/pod/beginning.hpp"
 #include "adapters/seed/restored_data.hpp"
 #include "adapters/seed/restorer.hpp"
 #include "tools/cli/exit.hpp"
-#include "tools/quorate/restore/begin_in_pod.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -22,7 +22,7 @@ Exit run_preparation(const PrepareArguments& arguments) {
     const auto job = agent::parse_preparation_job(arguments.job);
     if (!job) return fail(Exit::usage, job.error());
     const auto done = agent::prepare_data(*job, [&](const agent::Staging& staging) {
-        return fetch_beginning_in_pod(arguments.config, staging, *job);
+        return pod::fetch_beginning(arguments.config, staging, *job, warn);
     });
     if (done) return Exit::ok;
     const bool is_final = done.error().kind == FailureKind::refused || is_full_disk(done.error());

@@ -4,6 +4,7 @@
 
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/machine/desired.hpp"
+#include "adapters/places/machine/addresses.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/remote/operation.hpp"
 
@@ -65,7 +66,7 @@ bool runs_no_replica(const machine::Layout& layout) {
     if (running_up(layout) && desired_replicas_in(layout) != 0U) return false;
     for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
         if (is_held(layout.agent_lock(replica)) ||
-            agent::generation_of_running_etcd(agent::paths_on_one_machine(layout, replica)))
+            agent::generation_of_running_etcd(machine::paths_of(layout, replica)))
             return false;
     return true;
 }

@@ -6,7 +6,6 @@
 #include "adapters/base/json_field.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/backup_in_pod.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/source.hpp"

@@ -5,8 +5,8 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/pod/certificates.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/pod.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/rollout/ca_rotation.hpp"
@@ -146,7 +146,7 @@ Exit rotate(const CertificatesArguments& arguments) {
     }
     const fs::path dir = certificates_in_home(layout);
     if (is_pod(layout))
-        if (auto taken = take_ca_in_pod(dir); !taken) return fail(Exit::failed, taken.error());
+        if (auto taken = pod::take_ca(dir); !taken) return fail(Exit::failed, taken.error());
     const auto renewed = pki::renew(dir);
     if (!renewed) return fail(Exit::failed, renewed.error());
     std::cout << "reissued:";

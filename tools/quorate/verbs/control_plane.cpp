@@ -6,10 +6,11 @@
 
 #include <cstdlib>
 
+#include "adapters/base/environment.hpp"
+#include "adapters/places/pod/control_plane.hpp"
 #include "adapters/process/init.hpp"
 #include "adapters/process/relay.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/pod.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -41,14 +42,13 @@ Exit request_control_plane(const std::string& dir) {
 }
 
 Exit serve_control_plane(const ControlPlaneArguments& arguments) {
-    const auto program = program_in_image(arguments.command.front());
+    const auto program = pod::program_in_image(arguments.command.front());
     if (!program) return fail(Exit::usage, program.error());
     process::ServeSpec spec;
     spec.dir = arguments.dir;
     spec.program = *program;
     spec.arguments.assign(arguments.command.begin() + 1, arguments.command.end());
-    for (char** variable = ::environ; *variable != nullptr; ++variable)
-        spec.environment.emplace_back(*variable);
+    spec.environment = whole_environment();
     const auto work = [&spec] {
         process::serve(spec);
         return static_cast<int>(Exit::ok);

@@ -323,7 +323,7 @@ Result<machine::FileLock> lock(const machine::Layout& layout) {
 
 // Also without TLS in etcd, since agents authenticate each other by these certificates.
 Result<void> ensure_certificates(const std::filesystem::path& pki) {
-    if (auto made = pki::ensure_pki(pki, agent::names_on_one_machine); !made) return made;
+    if (auto made = pki::ensure_pki(pki, agent::loopback_names); !made) return made;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const std::string file = "agent-" + std::to_string(i);
         auto made = pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i}));

@@ -27,6 +27,7 @@ void add_journal(const Verb& program, Reach reach);
 void add_replay(const Verb& program);
 void add_recover(const Verb& program, Reach reach);
 void add_set_aside(const Verb& program);
+void add_backup_pod_verbs(const Verb& backup);  // below `backup`
 void add_backup(const Verb& program);
 void add_snapshot(const Verb& program);
 // Runs verbs of `snapshot` where their store is.

@@ -10,22 +10,22 @@
 
 #include <filesystem>
 
-#include "adapters/agent/agent.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/config/agent_config.hpp"
 #include "adapters/seed/restored_data.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 
 // Called before the agent starts: sets Settings::begins_with, so that replica 0 requests the
 // restore when no volume has data (row O03). Refused: a person must say how the cluster is to
 // begin.
-Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store);
+Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn);
 
 // The agent::FetchBeginning of a pod. Reads the values again, from the ConfigMap in the directory
 // `config`, so that the next attempt uses corrected ones.
-Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
-                                    const agent::Staging& staging,
-                                    const agent::PreparationJob& job);
+Result<void> fetch_beginning(const std::filesystem::path& config, const agent::Staging& staging,
+                             const agent::PreparationJob& job, const Warn& warn);
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

@@ -1,4 +1,4 @@
-#include "tools/quorate/migration/in_pod.hpp"
+#include "adapters/places/pod/migration.hpp"
 
 #include <unistd.h>
 
@@ -9,6 +9,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/migration/etcd_source.hpp"
@@ -18,10 +19,8 @@
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
 #include "core/rules/record_edits.hpp"
-#include "tools/cli/exit.hpp"
-#include "tools/quorate/print/render.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 namespace {
 
 namespace fs = std::filesystem;
@@ -47,7 +46,7 @@ Result<void> rename_kine(const std::string& file) {
 
 // Reads the record until `is_final` says so. False: `stop` was requested first. The API server
 // sends its events only to the agent.
-bool await_record_that(RecordStore& store, const std::stop_token& stop,
+bool await_record_that(RecordStore& store, const Warn& warn, const std::stop_token& stop,
                        const std::function<bool(const std::optional<ClusterRecord>&)>& is_final) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
@@ -63,9 +62,9 @@ bool await_record_that(RecordStore& store, const std::stop_token& stop,
 }
 
 // Waits for the API server: without the record nothing can be decided.
-ClusterRecord current_record(RecordStore& store) {
+ClusterRecord current_record(RecordStore& store, const Warn& warn) {
     ClusterRecord current;
-    await_record_that(store, {}, [&](const auto& record) {
+    await_record_that(store, warn, {}, [&](const auto& record) {
         current = record.value_or(ClusterRecord{});
         return true;
     });
@@ -132,12 +131,13 @@ Result<void> must_still_be_closed(const std::optional<DeployedEtcd>& deployed) {
 // again if the source has changed by the time it is closed.
 class StagedBeginning final : public migration::MigrationTarget {
   public:
-    StagedBeginning(const agent::Seed& seed, RecordStore& store, migration::MigrationState& state)
-        : seed_(seed), store_(store), state_(state) {}
+    StagedBeginning(const agent::Seed& seed, RecordStore& store, migration::MigrationState& state,
+                    const Warn& warn)
+        : seed_(seed), store_(store), state_(state), warn_(warn) {}
 
   private:
     Result<Ended> check_empty() override {
-        if (!is_founded(current_record(store_))) return Ended{};
+        if (!is_founded(current_record(store_, warn_))) return Ended{};
         return refused("was not migrated, because the cluster has been founded meanwhile",
                        state_.source.place);
     }
@@ -162,9 +162,9 @@ class StagedBeginning final : public migration::MigrationTarget {
         const AuthStep auth =
             QUORATE_TRY(agent::check_source(seed_, {staging_->snapshot(), {}, facts()}));
         if (state_.phase != MigrationPhase::closing) return Ended{};
-        if (auth == AuthStep::admit_agents) warn(agent::admission_in_words());
+        if (auth == AuthStep::admit_agents) warn_(agent::admission_in_words());
         for (const std::string& key : survey.too_large)
-            warn(key + ": exceeds etcd's request size limit; it can be read, but not changed");
+            warn_(key + ": exceeds etcd's request size limit; it can be read, but not changed");
         state_.result.message =
             "the migration to etcd is complete: " + render_keys(survey.content.keys) +
             " at revision " + std::to_string(state_.revision.value) + " from " +
@@ -179,7 +179,7 @@ class StagedBeginning final : public migration::MigrationTarget {
 
     // It is called after a failed restore only while the agent does not run, which would try again.
     Result<Ended> hand_over() override {
-        const ClusterRecord record = current_record(store_);
+        const ClusterRecord record = current_record(store_, warn_);
         if (staging_) {
             state_.earlier_operation = record.operation ? record.operation->id : OperationId{};
             QUORATE_TRY(migration::MigrationFiles(seed_.volume.root).write_state(state_));
@@ -205,6 +205,7 @@ class StagedBeginning final : public migration::MigrationTarget {
     const agent::Seed& seed_;
     RecordStore& store_;
     migration::MigrationState& state_;
+    const Warn& warn_;
     const fs::path folder_ = seed_.volume.root / staged_copy;
     std::optional<agent::Staging> staging_;
 };
@@ -234,8 +235,11 @@ class WithMigrated final : public Conditions {
 }  // namespace
 
 PodMigration::PodMigration(std::optional<DeployedEtcd> deployed, std::shared_ptr<RecordStore> store,
-                           std::shared_ptr<Notices> notices)
-    : deployed_(std::move(deployed)), store_(std::move(store)), notices_(std::move(notices)) {}
+                           std::shared_ptr<Notices> notices, Warn warn)
+    : deployed_(std::move(deployed)),
+      store_(std::move(store)),
+      notices_(std::move(notices)),
+      warn_(std::move(warn)) {}
 
 Result<void> PodMigration::begin(agent::AgentConfig& agent) {
     seed_ = {{agent.paths.volume}, agent::quota_in_force(agent.extra_arguments), agent.tls};
@@ -261,7 +265,7 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
     state.source.give_up = deployed_ ? deployed_->give_up : Consent{};
     QUORATE_TRY(files.write_state(state));
     QUORATE_TRY(remove_tree(seed_.volume.root / completed_note));
-    warn("migrating " + state.source.place + " to etcd");
+    warn_("migrating " + state.source.place + " to etcd");
     if (!QUORATE_TRY(advance())) return {};
     agent.restore.begins_with = "migration: restore of a copy of " + state.source.place;
     agent.restore.beginning = seed_.volume.root / staged_copy;
@@ -281,11 +285,11 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
     if (!is_interrupted) {
         const auto report = QUORATE_TRY(disk::examine(seed_.volume));
         if (report.shape != DiskShape::empty || report.identity ||
-            is_founded(current_record(*store_))) {
+            is_founded(current_record(*store_, warn_))) {
             for (const fs::path& file : files)
-                warn(file.string() +
-                     ": was not migrated, because this cluster already has data in etcd. If the "
-                     "file is no longer needed, rename it to state.db.abandoned");
+                warn_(file.string() +
+                      ": was not migrated, because this cluster already has data in etcd. If the "
+                      "file is no longer needed, rename it to state.db.abandoned");
             QUORATE_TRY(must_still_be_closed(deployed_));
             return false;
         }
@@ -315,7 +319,7 @@ Result<bool> PodMigration::advance() {
         if (!source) source = std::make_unique<KineFile>(state.source.place);
         return source.get();
     };
-    StagedBeginning target(seed_, *store_, state);
+    StagedBeginning target(seed_, *store_, state, warn_);
     if (auto ended = run_migration_tasks(files, state, {{}, state.phase}, open, target); !ended)
         return tl::unexpected(with_chart_value(ended.error(), "quorate.deployedEtcd.giveUp"));
     if (state.phase != MigrationPhase::done) return true;
@@ -331,7 +335,7 @@ Result<void> PodMigration::finish() {
     for (const char* name : kine_files)
         QUORATE_TRY(rename_kine(seed_.volume.root / name));
     QUORATE_TRY(remove_tree(seed_.volume.root / staged_copy));
-    warn(line);
+    warn_(line);
     notices_->report({Notice::Kind::normal, Notice::About::replica, "Migrated", line});
     return replace_file(seed_.volume.root / completed_note, line);
 }
@@ -340,7 +344,7 @@ void PodMigration::await_restore(const std::stop_token& stop) {
     const auto state =
         migration::MigrationFiles(seed_.volume.root).read_state().value_or(std::nullopt);
     const OperationId earlier = state ? state->earlier_operation : OperationId{};
-    const bool has_ended = await_record_that(*store_, stop, [&](const auto& record) {
+    const bool has_ended = await_record_that(*store_, warn_, stop, [&](const auto& record) {
         restore_has_failed_ = record && has_failed_since(*record, earlier);
         return restore_has_failed_ || (record && is_founded(*record));
     });
@@ -348,7 +352,7 @@ void PodMigration::await_restore(const std::stop_token& stop) {
         ::kill(::getpid(), SIGTERM);
     } else if (has_ended) {
         // The cluster serves, so it is not stopped for this. The next start tries again.
-        if (const auto advanced = advance(); !advanced) warn(text_of(advanced.error()));
+        if (const auto advanced = advance(); !advanced) warn_(text_of(advanced.error()));
     }
 }
 
@@ -368,4 +372,4 @@ std::shared_ptr<Conditions> with_migrated(std::shared_ptr<Conditions> conditions
     return std::make_shared<WithMigrated>(std::move(conditions), volume);
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

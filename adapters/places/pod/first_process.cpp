@@ -1,4 +1,4 @@
-#include "tools/quorate/container/first_process.hpp"
+#include "adapters/places/pod/first_process.hpp"
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -8,26 +8,35 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/base/environment.hpp"
+#include "adapters/base/exit_code.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/places/pod/identity.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/process/output_spool.hpp"
 #include "adapters/status/pages.hpp"
 #include "core/rules/backoff.hpp"
-#include "tools/cli/exit.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 namespace {
 
 constexpr const char* pages_variable = "QUORATE_AGENT_PAGES";
 
+// Until the agent runs, the process can exit at once: there is nothing to stop, and files are
+// replaced as a whole. This needs a handler: in the first process of a container, the kernel
+// ignores signals without one.
+void end_at_once(int) { ::_exit(static_cast<int>(Exit::ok)); }
+
 class FirstProcess {
   public:
-    explicit FirstProcess(const ContainerSpec& spec)
-        : spec_(spec), socket_(spec.paths.socket.parent_path() / "pages.sock") {}
+    FirstProcess(const ContainerSpec& spec, Warn warn)
+        : spec_(spec),
+          warn_(std::move(warn)),
+          socket_(spec.paths.socket.parent_path() / "pages.sock") {}
 
     int run() {
         ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // for pods that share their process namespace
@@ -56,14 +65,18 @@ class FirstProcess {
     bool etcd_runs() const { return process::running_process(spec_.paths.etcd_pid).has_value(); }
     bool agent_has_started() const { return agent_ && present(socket_); }
 
+    int code_after(const Failure& failure) const {
+        warn_(text_of(failure));
+        return static_cast<int>(Exit::failed);
+    }
+
     void start_agent() {
         restart_timer_.cancel();
         ::unlink(socket_.c_str());
         process::Spec spec;
         spec.program = own_program();
         spec.arguments = spec_.agent_arguments;
-        for (char** variable = environ; *variable != nullptr; ++variable)
-            spec.environment.emplace_back(*variable);
+        spec.environment = whole_environment();
         spec.environment.push_back(std::string(pages_variable) + "=unix:" + socket_.string());
         spec.output = process::Output::inherited;
         started_at_ = clock::since_boot();
@@ -73,7 +86,7 @@ class FirstProcess {
             const bool by_our_signal = is_ending_ && exit.signal == SIGTERM;
             agent_ended(exit.signal == 0 || by_our_signal ? exit.status : 128 + exit.signal);
         });
-        if (!agent) return agent_ended(static_cast<int>(fail(Exit::failed, agent.error())));
+        if (!agent) return agent_ended(code_after(agent.error()));
         agent_ = std::move(*agent);
     }
 
@@ -88,17 +101,17 @@ class FirstProcess {
         if (is_ending_) return ++last_agents_ <= last_agents_max ? start_agent() : stop_etcd();
         if (code == 0) return start_agent();
         const Span wait = backoff({backoff_min, backoff_max}, ++failures_);
-        warn("the agent exited with code " + std::to_string(code) +
-             (etcd_runs() ? "; etcd keeps running, and the agent" : ", and") + " starts again in " +
-             std::to_string(wait.us / 1000) + " ms");
+        warn_("the agent exited with code " + std::to_string(code) +
+              (etcd_runs() ? "; etcd keeps running, and the agent" : ", and") +
+              " starts again in " + std::to_string(wait.us / 1000) + " ms");
         restart_timer_.set(wait, [this] { start_agent(); });
     }
 
     void stop_etcd() {
-        warn("stopping etcd, because no agent can start to do so");
+        warn_("stopping etcd, because no agent can start to do so");
         const auto stopped = process::stop_leftover(spec_.paths.etcd_pid, Policy{}.stop_grace);
         process::move_output_to_log(spec_.paths.etcd_pid, spec_.paths.etcd_log);
-        end(stopped ? 0 : static_cast<int>(fail(Exit::failed, stopped.error())));
+        end(stopped ? 0 : code_after(stopped.error()));
     }
 
     void end(int code) {
@@ -142,7 +155,7 @@ class FirstProcess {
             !std::exchange(agent_got_sigterm_, true))
             signal_agent(SIGTERM);
         if (agent_ && silent_since_ && now >= *silent_since_ + hung_after) {
-            warn("the agent has not answered for a minute; killing it");
+            warn_("the agent has not answered for a minute; killing it");
             silent_since_.reset();
             signal_agent(SIGKILL);
         }
@@ -157,7 +170,7 @@ class FirstProcess {
         if (server)
             server_ = std::move(*server);
         else if (!std::exchange(has_complained_, true))
-            warn("cannot serve probes and metrics: " + text_of(server.error()));
+            warn_("cannot serve probes and metrics: " + text_of(server.error()));
     }
 
     http::Page page(std::string_view path) {
@@ -199,6 +212,7 @@ class FirstProcess {
     }
 
     const ContainerSpec& spec_;
+    const Warn warn_;
     const std::filesystem::path socket_;  // of the agent's pages
     Loop loop_;
     Signals signals_{loop_, {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}};
@@ -220,11 +234,35 @@ class FirstProcess {
 
 }  // namespace
 
-int run_first_process(const ContainerSpec& spec) { return FirstProcess(spec).run(); }
+void prepare_for_signals() {
+    struct sigaction action {};
+    action.sa_handler = end_at_once;
+    for (const int number : {SIGTERM, SIGINT})
+        ::sigaction(number, &action, nullptr);
+    // These signals are for the control plane, if there is one.
+    action.sa_handler = SIG_IGN;
+    for (const int number : {SIGHUP, SIGUSR1, SIGUSR2})
+        ::sigaction(number, &action, nullptr);
+}
+
+std::optional<ContainerSpec> container_to_run(const std::filesystem::path& config,
+                                              const std::vector<std::string>& command) {
+    const auto pod = this_pod();
+    if (!pod || pages_of_supervised_agent()) return std::nullopt;
+    ContainerSpec spec{
+        {"run", "--config", config}, paths_of(*pod), network_of(*pod), !command.empty()};
+    if (!command.empty()) spec.agent_arguments.emplace_back("--");
+    spec.agent_arguments.insert(spec.agent_arguments.end(), command.begin(), command.end());
+    return spec;
+}
+
+int run_first_process(const ContainerSpec& spec, const Warn& warn) {
+    return FirstProcess(spec, warn).run();
+}
 
 std::optional<std::string> pages_of_supervised_agent() {
     const char* address = std::getenv(pages_variable);
     return address == nullptr ? std::nullopt : std::optional<std::string>(address);
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

@@ -5,7 +5,7 @@
 // serves, so the copy is a staged snapshot, and the restore that the cluster begins with is the
 // switch. All steps before it run before the agent starts.
 //
-//     <volume>/migration.json   phase and journal (state.hpp)
+//     <volume>/migration.json   phase and journal (adapters/migration/state.hpp)
 //     <volume>/migration-copy/  the staged snapshot
 //     <volume>/migrated         the line that is reported at the end
 #pragma once
@@ -20,11 +20,12 @@
 #include "adapters/base/notices.hpp"
 #include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
+#include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/seed/staged_source.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 
 struct DeployedEtcd {
     std::vector<std::string> members;  // URLs for clients
@@ -35,7 +36,7 @@ struct DeployedEtcd {
 class PodMigration {
   public:
     PodMigration(std::optional<DeployedEtcd> deployed, std::shared_ptr<RecordStore> store,
-                 std::shared_ptr<Notices> notices);
+                 std::shared_ptr<Notices> notices, Warn warn);
 
     // Called before the agent starts. If replica 0 has an old store and there is no cluster yet,
     // this closes and copies the store, and makes `agent` begin with the copy. When that restore
@@ -56,6 +57,7 @@ class PodMigration {
     const std::optional<DeployedEtcd> deployed_;
     const std::shared_ptr<RecordStore> store_;
     const std::shared_ptr<Notices> notices_;
+    const Warn warn_;
     agent::Seed seed_;
     bool restore_has_failed_ = false;
     std::jthread awaiting_;
@@ -66,4 +68,4 @@ class PodMigration {
 std::shared_ptr<Conditions> with_migrated(std::shared_ptr<Conditions> conditions,
                                           const disk::Volume& volume);
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

@@ -1,4 +1,4 @@
-#include "tools/quorate/restore/begin_in_pod.hpp"
+#include "adapters/places/pod/beginning.hpp"
 
 #include <charconv>
 #include <chrono>
@@ -9,24 +9,19 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
-#include "tools/cli/exit.hpp"
-#include "tools/quorate/backup_in_pod.hpp"
-#include "tools/quorate/give_up.hpp"
-#include "tools/quorate/restore/source.hpp"
+#include "adapters/places/pod/backup.hpp"
+#include "adapters/places/pod/identity.hpp"
+#include "adapters/seed/consent.hpp"
+#include "adapters/seed/restore_source.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 namespace {
 
 constexpr std::chrono::seconds look_again{1};
 
-std::string variable(const char* name) {
-    const char* value = std::getenv(name);
-    return value == nullptr ? "" : value;
-}
-
-Result<Source> source_in_variables() {
-    Source source{variable("QUORATE_BEGIN_FROM"), variable("QUORATE_BEGIN_SNAPSHOT"),
-                  variable("QUORATE_BEGIN_IDENTITY")};
+Result<agent::RestoreSource> source_in_variables() {
+    agent::RestoreSource source{variable("QUORATE_BEGIN_FROM"), variable("QUORATE_BEGIN_SNAPSHOT"),
+                                variable("QUORATE_BEGIN_IDENTITY")};
     source.cluster = variable("QUORATE_BEGIN_CLUSTER");
     source.timeline = variable("QUORATE_BEGIN_TIMELINE");
     std::istringstream keys(variable("QUORATE_BEGIN_SIGNED_BY"));
@@ -37,7 +32,7 @@ Result<Source> source_in_variables() {
         return refused(variable("QUORATE_BEGIN_GIVE_UP") + " names no kind of loss",
                        "quorate.beginFrom.giveUp");
     source.give_up = *consent;
-    MomentArguments arguments;
+    agent::MomentArguments arguments;
     if (const std::string time = variable("QUORATE_BEGIN_TO"); !time.empty()) arguments.time = time;
     if (const std::string key = variable("QUORATE_BEGIN_BEFORE_DELETE"); !key.empty())
         arguments.deleted_key = key;
@@ -57,7 +52,7 @@ Result<Source> source_in_variables() {
 }
 
 // Waits for the API server: without the record nothing can be decided.
-std::optional<ClusterRecord> await_record(RecordStore& store) {
+std::optional<ClusterRecord> await_record(RecordStore& store, const Warn& warn) {
     for (std::string last_printed;;) {
         auto record = store.record();
         if (record) return *record;
@@ -70,12 +65,13 @@ std::optional<ClusterRecord> await_record(RecordStore& store) {
 
 // A namespace that was deleted is installed again with the same values. A replica with data must
 // start without the API server and the store.
-Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store) {
+Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store,
+                                   const Warn& warn) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
     const auto report = disk::examine({agent.paths.volume});
     if (!report || report->shape != DiskShape::empty) return {};
-    if (const auto record = await_record(store); record && is_founded(*record)) return {};
+    if (const auto record = await_record(store, warn); record && is_founded(*record)) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
     return agent::check_new_cluster_beside(
         backups, "to restore it, run " + upgrade + "store=" + backups +
@@ -84,22 +80,22 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
 
 }  // namespace
 
-Result<void> begin_in_pod(agent::AgentConfig& agent, RecordStore& store) {
+Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn) {
     agent.restore.program = own_program();
     if (!agent.restore.begins_with.empty()) return {};  // a migration provides the data
-    return with_begin_variables(*agent.backup, [&]() -> Result<void> {
-        if (variable("QUORATE_BEGIN_FROM").empty()) return check_empty_beginning(agent, store);
+    return with_begin_variables(*agent.backup, warn, [&]() -> Result<void> {
+        if (variable("QUORATE_BEGIN_FROM").empty())
+            return check_empty_beginning(agent, store, warn);
         agent.restore.begins_with = "restore of the backup in quorate.beginFrom";
         agent.restore.arguments = {"--config", agent.backup->settings.parent_path()};
         return {};
     });
 }
 
-Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
-                                    const agent::Staging& staging,
-                                    const agent::PreparationJob& job) {
-    return with_begin_variables(config, [&]() -> Result<void> {
-        Source source = QUORATE_TRY(source_in_variables());
+Result<void> fetch_beginning(const std::filesystem::path& config, const agent::Staging& staging,
+                             const agent::PreparationJob& job, const Warn& warn) {
+    return with_begin_variables(config, warn, [&]() -> Result<void> {
+        agent::RestoreSource source = QUORATE_TRY(source_in_variables());
         if (source.place.empty())
             return refused("is no longer set; delete the pod of replica 0 to begin without it",
                            "quorate.beginFrom.store");
@@ -114,4 +110,4 @@ Result<void> fetch_beginning_in_pod(const std::filesystem::path& config,
     });
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

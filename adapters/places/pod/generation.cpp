@@ -1,15 +1,14 @@
-#include "tools/quorate/rollout/in_pod.hpp"
+#include "adapters/places/pod/generation.hpp"
 
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/kube/pki.hpp"
 #include "core/rules/operations.hpp"
-#include "tools/cli/exit.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 
-void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
-                              std::shared_ptr<const kube::Client> client,
-                              const kube::Names& names) {
+void choose_generation(agent::AgentConfig& config, RecordStore& store,
+                       std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                       const Warn& warn) {
     config.generation.keep = [client, names, dir = config.paths.pki](OperationId rollout) {
         return kube::advance_ca(pki::RolloutPoint::after_restarts, rollout, *client, names, dir);
     };
@@ -30,4 +29,4 @@ void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
     if (!advanced) config.generation.failure = text_of(advanced.error());
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

@@ -16,9 +16,10 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/warn.hpp"
 #include "adapters/config/paths.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 
 struct ContainerSpec {
     std::vector<std::string> agent_arguments;  // of this program
@@ -27,10 +28,19 @@ struct ContainerSpec {
     bool has_control_plane = false;  // it ends with the agent, so the pod is not ready without one
 };
 
+// For the first process and for the agent, before anything else: until they listen for signals,
+// SIGTERM ends them at once.
+void prepare_for_signals();
+
+// Of `quorate run --config FILE -- COMMAND`. nullopt: this process is to be the agent itself,
+// because a first process has started it, or because it is in no pod and must say what is missing.
+std::optional<ContainerSpec> container_to_run(const std::filesystem::path& config,
+                                              const std::vector<std::string>& command);
+
 // Returns the exit code of the container.
-int run_first_process(const ContainerSpec& spec);
+int run_first_process(const ContainerSpec& spec, const Warn& warn);
 
 // In an agent that run_first_process() has started: the address at which it is to serve its pages.
 std::optional<std::string> pages_of_supervised_agent();
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

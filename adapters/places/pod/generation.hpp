@@ -5,16 +5,18 @@
 #include <memory>
 
 #include "adapters/base/record_store.hpp"
+#include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
 
-namespace quorate::cli {
+namespace quorate::pod {
 
 // Sets `config.generation`, and takes the step of a CA rotation that precedes etcd's start. Call it
 // once the volume has a CA, with which the record is signed. While the API server is silent, the
 // agent starts with no generation and is restarted again later.
-void choose_generation_in_pod(agent::AgentConfig& config, RecordStore& store,
-                              std::shared_ptr<const kube::Client> client, const kube::Names& names);
+void choose_generation(agent::AgentConfig& config, RecordStore& store,
+                       std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                       const Warn& warn);
 
-}  // namespace quorate::cli
+}  // namespace quorate::pod

@@ -1,0 +1,155 @@
+#include "adapters/places/machine/machine_place.hpp"
+#include <utility>
+#include "adapters/agent/certificates.hpp"
+#include "adapters/agent/etcd_start.hpp"
+#include "adapters/base/own_program.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/machine/file_watch.hpp"
+#include "adapters/machine/home.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/machine/sockets.hpp"
+#include "adapters/machine/store.hpp"
+#include "adapters/pki/ca_rotation.hpp"
+#include "adapters/pki/signing_key.hpp"
+#include "adapters/places/machine/addresses.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "core/rules/operations.hpp"
+
+namespace quorate::machine {
+
+namespace {
+
+agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
+                                 const std::filesystem::path& etcd) {
+    agent::BackupSpec backup;
+    backup.settings = backup_settings_file(layout);
+    backup.credentials = backup_credentials_directory(layout);
+    backup.signing_key = layout.pki() / pki::signing_key_file;
+    backup.report = layout.log(self) / "backup.json";
+    backup.etcd = etcd;
+    agent::SideProgramSpec& program = backup.program;
+    program.name = "backup";
+    program.program = own_program();
+    program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
+    program.environment = environment_without_store_variables();
+    program.log = layout.log(self) / "backup.log";
+    backup.how_to_change = "run `quorate backup enable STORE" + in_dir(layout) + "`";
+    backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
+        return std::vector<std::string>{"tail", file};
+    };
+    return backup;
+}
+
+// An etcd that still runs decides. Otherwise the record does, and while that cannot be read, the
+// replica starts as it did last time.
+OperationId generation_of(const agent::AgentConfig& config, const Layout& layout, bool tls) {
+    if (const auto running = agent::generation_of_running_etcd(config.paths)) return *running;
+    // The agent warns of a wrong signature when it reads the record itself.
+    const auto seal = tls ? Seal(layout.pki(), [](const auto&) {}) : Seal();
+    const auto record = read_record(layout.record(), seal);
+    if (record && *record) return generation_to_start(**record, config.self);
+    return agent::last_etcd_start(config.paths).generation;
+}
+
+struct Start {
+    Setup setup;
+    process::EtcdBinary etcd;
+};
+
+// The generation is read before the kept Setup: it is deleted only after it has become part of
+// that.
+Result<Start> start_with(OperationId generation, const Layout& layout, Ordinal self) {
+    SetupChange change;
+    if (generation != OperationId{}) {
+        change = QUORATE_TRY(read_generation(layout, generation));
+        QUORATE_TRY(pki::advance_ca(pki::RolloutPoint::before_restart, generation, layout.pki()));
+    }
+    const Setup kept = QUORATE_TRY(kept_setup(layout));
+    const Setup setup = QUORATE_TRY(with_change(kept, change));
+    // Reads the version again at every start: the package may have been upgraded since.
+    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(etcd_of(setup, self).string()));
+    return Start{setup, etcd};
+}
+
+// A generation that has served here, or whose etcd still runs, is not why an agent has ended.
+bool is_on_trial(const agent::AgentConfig& config, const Layout& layout) {
+    const OperationId id = config.generation.id;
+    if (id == OperationId{} || agent::generation_of_running_etcd(config.paths)) return false;
+    const auto record = read_record(layout.record());
+    const ReplicaEntry* entry = record && *record ? (*record)->replicas.find(config.self) : nullptr;
+    return entry == nullptr || entry->generation != id;
+}
+
+// Sets `config.generation`. One that cannot start is reported, and the kept Setup runs instead.
+Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout, bool tls) {
+    agent::GenerationSpec& generation = config.generation;
+    generation.id = generation_of(config, layout, tls);
+    generation.keep = [layout](OperationId id) { return keep_generation(layout, id); };
+    generation.discard = [layout](OperationId id) { discard_generation(layout, id); };
+    auto start = start_with(generation.id, layout, config.self);
+    if (start && is_on_trial(config, layout))
+        if (auto counted = count_start(layout, generation.id, config.self); !counted)
+            start = tl::unexpected(counted.error());
+    if (start || generation.id == OperationId{}) return start;
+    // The generation of a rollout that has ended is gone, and that is no failure.
+    if (unfinished_rollout(layout).value_or(Operation()).id == generation.id)
+        generation.failure = text_of(start.error());
+    else
+        generation.id = {};
+    return start_with({}, layout, config.self);
+}
+
+}  // namespace
+
+agent::AgentConfig config_of(const Layout& layout, Ordinal self, const Setup& setup) {
+    agent::AgentConfig config = agent::config_with(setup.choices);
+    config.self = self;
+    config.paths = paths_of(layout, self);
+    config.network = network_of(layout, self, setup);
+    config.tls = setup.tls;
+    return config;
+}
+
+Result<std::unique_ptr<agent::Place>> MachinePlace::open(const Layout& layout, Ordinal self,
+                                                         const Warn& warn) {
+    QUORATE_TRY(check_socket_directory(layout));
+    const auto kept = QUORATE_TRY(read_setup(layout.setup()));
+    if (!kept)
+        return refused("there is no cluster; quorate up creates one and starts its agents",
+                       layout.root());
+    agent::AgentConfig before = config_of(layout, self, *kept);
+    const Start start = QUORATE_TRY(choose_generation(before, layout, kept->tls));
+    agent::AgentConfig config = config_of(layout, self, start.setup);
+    config.generation = before.generation;
+    config.etcd = start.etcd.path;
+    config.etcd_version = start.etcd.version;
+    config.backup = backup_spec_of(layout, self, config.etcd);
+    config.restore = restore_spec_of(layout, self);
+    config.certificates = agent::certificates_of(config.paths.pki, agent::loopback_names, self);
+    return std::make_unique<MachinePlace>(layout, std::move(config), warn);
+}
+
+MachinePlace::MachinePlace(Layout layout, agent::AgentConfig config, const Warn& warn)
+    : layout_(std::move(layout)),
+      config_(std::move(config)),
+      store_(std::make_shared<FileStore>(layout_, config_.self,
+                                         config_.tls ? Seal(config_.paths.pki, warn) : Seal())) {}
+
+agent::AgentResult MachinePlace::finish(agent::AgentResult ended) {
+    if (ended) forget_starts(layout_, config_.generation.id, config_.self);
+    return ended;
+}
+
+std::unique_ptr<StoreWatch> MachinePlace::watch(Loop& loop) const {
+    return std::make_unique<FileWatch>(loop, store_, layout_.cluster());
+}
+
+Result<StopTerms> MachinePlace::stop_terms() {
+    const std::optional<Desired> desired = QUORATE_TRY(store_->desired());
+    return StopTerms{StopTiming::now, desired};
+}
+
+}  // namespace quorate::machine

@@ -1,0 +1,135 @@
+#include "adapters/places/pod/backup.hpp"
+
+#include <cstdlib>
+#include <utility>
+
+#include "adapters/base/environment.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/json_text.hpp"
+#include "adapters/base/own_program.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/kube/backup_secrets.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/pod_paths.hpp"
+#include "adapters/pki/pki.hpp"
+#include "adapters/pki/signing_key.hpp"
+
+namespace quorate::pod {
+namespace {
+
+// Names and paths of the chart (deploy/chart/templates/statefulset.yaml, backup.yaml).
+constexpr const char* pod_credentials_dir = "/run/backup-credentials";  // in memory
+constexpr const char* backup_pod_client = "quorate-backup";
+// Not on the data volume, where a store that is away would take the room that etcd needs.
+constexpr const char* pod_spool_dir = "/tmp/backup-spool";
+
+constexpr Span backup_secret_deadline = seconds(2);
+
+Result<void> fetch_credentials(const kube::Client& client, const kube::Names& names,
+                               const agent::BackupSettings& settings) {
+    if (settings.secret.empty()) return agent::write_credentials(pod_credentials_dir, {});
+    const auto data = kube::read_secret(client, names, settings.secret, backup_secret_deadline);
+    if (data) return agent::write_credentials(pod_credentials_dir, *data);
+    // While the API server is away, the last copy stays in use.
+    const bool has_copy =
+        !agent::read_credentials(pod_credentials_dir).value_or(agent::Variables()).empty();
+    if (has_copy && data.error().kind != FailureKind::refused) return {};
+    return tl::unexpected(data.error());
+}
+
+// The backup's pod gets a client certificate, and never the CA's key. It has the agents' name,
+// because etcd gives snapshots only to a user with the role root.
+Result<void> keep_backup_pod_certificate(const kube::Client& client, const kube::Names& names) {
+    const auto ca = pki::read_ca(kube::pod_pki_dir);
+    if (!ca) return tl::unexpected(ca.error());
+    if (!*ca) return unavailable("holds no CA yet", kube::pod_pki_dir);
+    return kube::ensure_client_secret(client, names, backup_pod_client, **ca, clock::wall(),
+                                      backup_secret_deadline, pki::client_name);
+}
+
+}  // namespace
+
+agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
+    agent::BackupSpec backup;
+    backup.settings = config / "backup.json";
+    backup.credentials = pod_credentials_dir;
+    backup.signing_key = std::filesystem::path(kube::pod_pki_dir) / pki::signing_key_file;
+    backup.report = std::filesystem::path(kube::pod_run_dir) / "backup.json";
+    backup.program.name = "backup";
+    backup.program.program = own_program();
+    backup.program.arguments = {"--spool", pod_spool_dir};
+    backup.program.environment = whole_environment();
+    return backup;
+}
+
+Result<agent::Variables> begin_variables(const std::filesystem::path& config) {
+    const std::filesystem::path file = config / "begin-from.json";
+    const auto text = read_file(file);
+    if (!text) return tl::unexpected(text.error());
+    const nlohmann::json json = json_in(text->value_or("{}"));
+    if (!json.is_object()) return refused("is not a JSON object; run helm upgrade again", file);
+    agent::Variables all;
+    for (const auto& [name, value] : json.items())
+        if (name.starts_with("QUORATE_BEGIN_")) all[name] = plain_text(value);
+    return all;
+}
+
+agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
+                                 std::shared_ptr<const kube::Client> client,
+                                 const kube::Names& names, const std::string& pod) {
+    agent::BackupSpec backup = backup_of_any_pod(config);
+    backup.fetch_secrets = [api = std::move(client), names, key = backup.signing_key](
+                               const agent::BackupSettings& settings) -> Result<void> {
+        if (auto kept = kube::ensure_backup_key(*api, names, key, backup_secret_deadline); !kept)
+            return kept;
+        return settings.pod.empty() ? fetch_credentials(*api, names, settings)
+                                    : keep_backup_pod_certificate(*api, names);
+    };
+    backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
+    backup.details = [names, pod](const agent::BackupSettings& settings) {
+        using Words = std::vector<std::string>;
+        if (settings.pod.empty()) return Words{"kubectl", "logs", pod, "--namespace", names.space};
+        return Words{"kubectl",
+                     "describe",
+                     "replicasets,pods",
+                     "--selector",
+                     names.statefulset + "-backup",
+                     "--namespace",
+                     names.space};
+    };
+    return backup;
+}
+
+Result<void> with_begin_variables(const agent::BackupSpec& backup, const Warn& warn,
+                                  const std::function<Result<void>()>& begin) {
+    auto variables = begin_variables(backup.settings.parent_path());
+    if (!variables) return tl::unexpected(variables.error());
+    // Settings that cannot be read are the backup's problem; they must not keep etcd down.
+    const agent::BackupSettings settings = agent::read_backup_settings(backup.settings)
+                                               .value_or(std::nullopt)
+                                               .value_or(agent::BackupSettings());
+    // A replica that only restarts must not wait for the API server.
+    const std::filesystem::path volume = kube::pod_data_dir;
+    const bool may_begin = !present(volume / "etcd" / "member");
+    if (may_begin && settings.enabled && settings.pod.empty()) {
+        (*variables)["QUORATE_BACKUP_STORE"] = settings.store;
+        const auto from = variables->find("QUORATE_BEGIN_FROM");
+        const bool has_own_key = from != variables->end() && from->second != settings.store &&
+                                 std::getenv("AWS_ACCESS_KEY_ID") != nullptr;
+        if (auto fetched = backup.fetch_secrets(settings); !fetched) warn(text_of(fetched.error()));
+        if (!has_own_key)
+            variables->merge(
+                agent::store_variables(settings, backup.credentials).value_or(agent::Variables()));
+    }
+    const ScopedVariables scope(*variables);
+    return begin();
+}
+
+Result<void> with_begin_variables(const std::filesystem::path& config, const Warn& warn,
+                                  const std::function<Result<void>()>& begin) {
+    agent::BackupSpec backup = backup_of_any_pod(config);
+    backup.fetch_secrets = [](const agent::BackupSettings&) { return Result<void>(); };
+    return with_begin_variables(backup, warn, begin);
+}
+
+}  // namespace quorate::pod

@@ -1,0 +1,88 @@
+#include "adapters/places/pod/certificates.hpp"
+#include <chrono>
+#include <sstream>
+#include <thread>
+#include <utility>
+#include "adapters/agent/certificates.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/pod_paths.hpp"
+
+namespace quorate::pod {
+
+namespace {
+
+constexpr std::chrono::seconds ask_again{2};
+
+// All names that other programs may use for this pod, and those of the services, through which
+// clients connect.
+std::vector<std::string> certificate_names(const Pod& pod) {
+    std::vector<std::string> names{"localhost", "127.0.0.1", "::1"};
+    const std::string own = pod.name() + "." + pod.service;
+    for (const std::string& host : {own, pod.names.statefulset, pod.service})
+        for (const std::string& suffix :
+             {std::string(), "." + pod.names.space, "." + pod.names.space + ".svc",
+              "." + pod.names.space + ".svc.cluster.local"})
+            names.push_back(host + suffix);
+    return names;
+}
+
+}  // namespace
+
+agent::CertificatesSpec certificates_of(const Pod& pod,
+                                        std::shared_ptr<const kube::Client> client) {
+    agent::CertificatesSpec certificates =
+        agent::certificates_of(kube::pod_pki_dir, certificate_names(pod), pod.self);
+    certificates.period = minutes(1);
+    certificates.renew = [client = std::move(client), names = pod.names, dir = certificates.dir,
+                          renew = std::move(certificates.renew)]() -> Result<void> {
+        const auto kept = kube::ensure_ca(*client, names, dir);
+        if (auto renewed = renew(); !renewed) return renewed;
+        // Without the API server, the files on the volume stay in use.
+        if (!kept && kept.error().kind == FailureKind::refused) return kept;
+        return {};
+    };
+    return certificates;
+}
+
+Result<void> await_certificates(const kube::Client& client, const Pod& pod,
+                                const agent::CertificatesSpec& wanted,
+                                const std::function<bool()>& in_vain, const Warn& warn) {
+    for (std::string last_printed;;) {
+        auto ca = kube::ensure_ca(client, pod.names, wanted.dir);
+        if (ca) return wanted.renew();
+        if (ca.error().kind == FailureKind::refused || in_vain()) return ca;
+        // Without a CA nothing can be started, so nothing is lost by waiting.
+        const std::string line = text_of(ca.error());
+        if (std::exchange(last_printed, line) != line) warn(line + "; retrying");
+        std::this_thread::sleep_for(ask_again);  // no event says that the API server is back
+    }
+}
+
+void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                         const std::filesystem::path& list, agent::CertificatesSpec& certificates) {
+    certificates.renew = [client = std::move(client), names, list, dir = certificates.dir,
+                          renew = std::move(certificates.renew)]() -> Result<void> {
+        Result<void> result = renew();
+        const auto ca = pki::read_ca(dir);
+        if (!result || !ca || !*ca) return result;
+        std::istringstream clients(read_file(list).value_or(std::nullopt).value_or(""));
+        for (std::string name; clients >> name;) {
+            const auto kept =
+                kube::ensure_client_secret(*client, names, name, **ca, clock::wall(), seconds(5));
+            if (!kept && kept.error().kind != FailureKind::refused) break;  // until the next check
+            if (!kept) result = kept;
+        }
+        return result;
+    };
+}
+
+Result<void> take_ca(const std::filesystem::path& dir) {
+    const Pod pod = QUORATE_TRY(this_pod());
+    const auto client = QUORATE_TRY(api_client());
+    return kube::take_ca(*client, pod.names, dir);
+}
+
+}  // namespace quorate::pod

@@ -1,0 +1,160 @@
+#include "adapters/places/pod/pod_place.hpp"
+#include <chrono>
+#include <future>
+#include <sstream>
+#include <utility>
+#include "adapters/base/files.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/kube/conditions.hpp"
+#include "adapters/kube/events.hpp"
+#include "adapters/kube/pod_paths.hpp"
+#include "adapters/kube/quantity.hpp"
+#include "adapters/kube/watch.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/places/pod/backup.hpp"
+#include "adapters/places/pod/beginning.hpp"
+#include "adapters/places/pod/certificates.hpp"
+#include "adapters/places/pod/control_plane.hpp"
+#include "adapters/places/pod/first_process.hpp"
+#include "adapters/places/pod/generation.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "adapters/seed/consent.hpp"
+
+namespace quorate::pod {
+
+namespace {
+
+// nullopt: nothing of it is to be migrated.
+Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& configured) {
+    if (!configured.migrates_deployed_etcd) return std::optional<DeployedEtcd>();
+    const auto members =
+        required_variable("QUORATE_DEPLOYED_ETCD",
+                          "set it to the URLs of the deployed etcd's members, as the chart does");
+    if (!members) return tl::unexpected(members.error());
+    DeployedEtcd deployed;
+    std::istringstream urls(*members);
+    for (std::string url; std::getline(urls, url, ',');)
+        deployed.members.push_back(url);
+    const std::filesystem::path keys = "/run/deployed-etcd";
+    deployed.tls =
+        etcd::Tls{keys / "etcd-ca.crt", keys / "etcd-server.crt", keys / "etcd-server.key"};
+    if (const char* words = std::getenv("QUORATE_DEPLOYED_GIVE_UP")) {
+        const auto consent = consent_of(words);
+        if (!consent)
+            return refused(
+                "names an unknown kind of loss; use the words of the message that asked for it",
+                "quorate.deployedEtcd.giveUp");
+        deployed.give_up = *consent;
+    }
+    return std::optional(deployed);
+}
+
+Result<vcluster::Config> read_pod_config(const std::filesystem::path& file) {
+    vcluster::Config configured = QUORATE_TRY(vcluster::read_config(file));
+    if (configured.store == vcluster::Store::embedded_etcd) return configured;
+    return refused("controlPlane.backingStore." + std::string(vcluster::name_of(configured.store)) +
+                       " is enabled, so there is no etcd for Quorate to run in this pod; enable "
+                       "controlPlane.backingStore.etcd.embedded instead. That etcd starts empty; "
+                       "to migrate the data, see docs/migration.md#into-kubernetes",
+                   "");
+}
+
+// Unless a person has chosen one, the quota follows from the size of the volume.
+void add_quota(agent::AgentConfig& config, const Warn& warn) {
+    const auto size = agent::size_of_volume(config.paths.volume);
+    if (!size) return;
+    const auto claim = kube::parse_quantity(variable("QUORATE_VOLUME_SIZE"));
+    const agent::QuotaChoice quota =
+        agent::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
+    if (!quota.warning.empty()) warn(quota.warning);
+    config.extra_arguments.insert(config.extra_arguments.end(), quota.arguments.begin(),
+                                  quota.arguments.end());
+}
+
+}  // namespace
+
+Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path& file,
+                                                     const std::vector<std::string>& command,
+                                                     const Warn& warn) {
+    const vcluster::Config configured = QUORATE_TRY(read_pod_config(file));
+    agent::AgentConfig config = agent::config_with(configured.choices);
+    config.control_plane = QUORATE_TRY(control_plane_of(configured, file, command));
+    const auto deployed = QUORATE_TRY(deployed_etcd(configured));
+    for (const std::string& warning : configured.warnings)
+        warn(warning);
+    const Pod pod = QUORATE_TRY(this_pod());
+    const auto client = QUORATE_TRY(api_client());
+    config.self = pod.self;
+    config.home = pod.names.space + "/" + pod.names.statefulset;
+    config.paths = paths_of(pod);
+    config.network = network_of(pod);
+    config.network.pages = pages_of_supervised_agent().value_or(config.network.pages);
+    add_quota(config, warn);
+    if (config.control_plane)
+        config.control_plane->environment = environment_of(configured, config);
+    config.backup = backup_spec_of(file.parent_path(), client, pod.names, pod.name());
+    config.certificates = certificates_of(pod, client);
+    return std::make_unique<PodPlace>(Spec{client, pod, config, warn,
+                                           machine::Seal(config.paths.pki, warn), configured.etcd,
+                                           file.parent_path(), deployed});
+}
+
+PodPlace::PodPlace(Spec spec)
+    : spec_(std::move(spec)),
+      store_(std::make_shared<kube::ObjectStore>(spec_.client, spec_.pod.names, spec_.pod.self,
+                                                 spec_.call_deadline, spec_.seal)),
+      termination_(spec_.client, spec_.pod.names, spec_.pod.self, spec_.config.desired_wait),
+      events_(std::make_shared<kube::Events>(spec_.client, spec_.pod.names, spec_.pod.name(),
+                                             spec_.pod.uid)),
+      migration_(spec_.deployed, store_, events_, spec_.warn) {
+    const Pod& pod = spec_.pod;
+    // Conditions need the UID: another pod may have the same name by now.
+    if (pod.uid.empty()) return;
+    conditions_ = with_migrated(
+        std::make_shared<kube::PodConditions>(
+            spec_.client, kube::PodConditions::Pod{pod.names.space, pod.name(), pod.uid}),
+        {spec_.config.paths.volume});
+}
+
+agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
+    using agent::ends_with;
+    const Pod& pod = spec_.pod;
+    // By this file, the commands that are run in the pod know where they are.
+    if (auto noted = replace_file(machine::Layout(kube::pod_run_dir).pod(), pod.name() + "\n");
+        !noted)
+        return ends_with(Exit::failed, noted.error());
+    // These two run at once, since one waits for a program and the other for the API server.
+    const auto asked = std::async(std::launch::async, process::find_etcd, spec_.etcd).share();
+    const auto has_no_etcd = [&asked] {
+        return asked.wait_for(std::chrono::seconds(0)) == std::future_status::ready && !asked.get();
+    };
+    const auto certified =
+        await_certificates(*spec_.client, pod, *config.certificates, has_no_etcd, spec_.warn);
+    const auto& etcd = asked.get();
+    if (!etcd) return ends_with(Exit::usage, etcd.error());
+    if (!certified) return ends_with(Exit::failed, certified.error());
+    choose_generation(config, *store_, spec_.client, pod.names, spec_.warn);
+    // Only from here on: a client's Secret must not keep etcd from starting.
+    keep_client_secrets(spec_.client, pod.names, spec_.config_map / "clients",
+                        *config.certificates);
+    config.etcd = config.backup->etcd = etcd->path;
+    config.etcd_version = etcd->version;
+    if (auto migrates = migration_.begin(config); !migrates)
+        return ends_with(Exit::snapshot, migrates.error());
+    if (auto chosen = choose_beginning(config, *store_, spec_.warn); !chosen)
+        return ends_with(Exit::snapshot, chosen.error());
+    return {};
+}
+
+agent::AgentResult PodPlace::finish(agent::AgentResult ended) {
+    const auto migrated = migration_.end();
+    if (migrated) return ended;
+    if (!ended) spec_.warn(text_of(ended.error().cause));
+    return agent::ends_with(Exit::snapshot, migrated.error());
+}
+
+std::unique_ptr<StoreWatch> PodPlace::watch(Loop& loop) const {
+    return std::make_unique<kube::ObjectWatch>(loop, spec_.client, spec_.pod.names, store_);
+}
+
+}  // namespace quorate::pod

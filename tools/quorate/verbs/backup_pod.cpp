@@ -1,0 +1,122 @@
+// quorate backup run and serve: the verbs of the pod that holds a backup on a claim of its own.
+#include <unistd.h>
+#include <csignal>
+#include <iostream>
+#include "adapters/agent/backup.hpp"
+#include "adapters/backup/snapshot.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/http/server.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "adapters/object_store/remote.hpp"
+#include "adapters/places/pod/backup.hpp"
+#include "adapters/process/init.hpp"
+#include "adapters/seed/restore_source.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+namespace {
+
+// Replicas cannot see a store on the claim, so they form an empty cluster even beside the backup
+// of one that was lost. At least its backups must not begin there unless a person says so.
+Result<void> check_claim(const std::filesystem::path& config, const machine::Layout& layout,
+                         const agent::BackupSettings& settings) {
+    const auto begin = pod::begin_variables(config);
+    if (begin && begin->contains("QUORATE_BEGIN_EMPTY")) return {};
+    const ClusterStatus status = cluster_status(layout);
+    if (!status.lineage) return unavailable("no agent answers the backup's pod", "port 2381");
+    if (status.epoch > Epoch{1}) return {};  // it was restored or rebuilt
+    const auto opened = store::open_store(settings.store);
+    if (!opened) return tl::unexpected(opened.error());
+    const auto listed = backup::list_snapshots(**opened);
+    if (!listed) return tl::unexpected(listed.error());
+    for (const backup::Manifest& one : listed->snapshots)
+        if (one.origin.lineage == status.lineage) return {};
+    const std::string& home = status.home;
+    const std::size_t slash = home.find('/');
+    return agent::check_new_cluster_beside(
+        settings.store, "to restore it, run kubectl quorate restore plan " + settings.store + " " +
+                            home.substr(slash + 1) + " --namespace " + home.substr(0, slash) +
+                            "; to back up this cluster beside it, run helm upgrade with "
+                            "--reuse-values --set quorate.beginFrom.empty=true");
+}
+
+Exit run_backup_pod(const std::filesystem::path& config) {
+    // The verbs in this pod find their cluster as those in an agent's pod do.
+    const machine::Layout layout(kube::pod_run_dir);
+    if (auto made = make_directory(layout.cluster()); !made)
+        return fail(Exit::failed, made.error());
+    if (auto noted = replace_file(layout.pod(), "backup\n"); !noted)
+        return fail(Exit::failed, noted.error());
+    const auto lock = machine::FileLock::attempt(layout.up_lock());
+    if (!lock) return fail(Exit::failed, lock.error());
+
+    agent::BackupSpec spec = pod::backup_of_any_pod(config);
+    spec.is_backup_pod = true;
+    spec.fetch_secrets = [config, layout, passed = false](const auto& settings) mutable {
+        const Result<void> fine = passed ? Result<void>() : check_claim(config, layout, settings);
+        passed = fine.has_value();
+        return fine;
+    };
+    Loop loop;
+    Tasks tasks(loop, 1);
+    agent::Backup backup(loop, tasks, spec, [](log::Level, const std::string& line) {
+        std::cout << line << std::endl;
+    });
+    const auto server = http::Server::start(
+        loop, "0.0.0.0:" + std::to_string(agent::backup_pod_port), {[&](const http::Call& call) {
+            if (call.path != agent::backup_pod_page) return http::Page{404, ""};
+            return http::Page{200, backup.report().progress.json, "application/json"};
+        }});
+    if (!server) {
+        tasks.stop();
+        return fail(Exit::failed, server.error());
+    }
+    Signals signals(loop, {SIGTERM, SIGINT});
+    signals.listen([&](int) { backup.leave([&] { loop.stop(); }); });
+    Timer timer(loop);
+    const std::function<void()> refresh = [&] {
+        backup.refresh();
+        timer.set(seconds(1), refresh);
+    };
+    backup.run(true);
+    refresh();
+    loop.run();
+    tasks.stop();
+    return Exit::ok;
+}
+
+Exit serve_backup_store(const std::string& url) {
+    const auto opened = store::open_store(url);
+    if (!opened) return fail(Exit::usage, opened.error());
+    std::ostream out(unfiltered(std::cout));
+    store::serve_store(**opened, std::cin, out);
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_backup_pod_verbs(const Verb& backup) {
+    struct Arguments {
+        std::string config;
+        std::string store;
+    };
+    auto arguments = std::make_shared<Arguments>();
+    const Verb run =
+        backup.add_verb("run", "runs the backup in a pod of its own; used by the chart");
+    run.add_option("--config", arguments->config, "directory of the chart's ConfigMap").required();
+    run.runs([arguments] {
+        const auto body = [&] { return run_backup_pod(arguments->config); };
+        if (::getpid() != 1) return body();
+        return static_cast<Exit>(process::as_init([&] { return static_cast<int>(body()); }));
+    });
+    const Verb serve = backup.add_verb(
+        "serve", "lets another process read a store on stdin and stdout; used by kubectl quorate");
+    serve.add_option("store", arguments->store, "a store that this process can reach").required();
+    serve.runs([arguments] { return serve_backup_store(arguments->store); });
+}
+
+}  // namespace quorate::cli
