@@ -16,12 +16,15 @@ namespace {
 // history.
 constexpr std::int64_t kill_is_recent_seconds = 600;
 
-struct Cause {
-    std::string what;
-    std::string since;  // as the API writes it; empty: unknown
-    std::string step;
-    Words command;
-};
+// `since`: as the API writes it; empty: unknown. add_causes() names the replica.
+Finding pod_finding(std::string what, const std::string& since, std::string advice, Words command) {
+    Finding finding{.topic = Topic::replica,
+                    .since = Instant{} + seconds(seconds_in(since).value_or(0)),
+                    .what = std::move(what),
+                    .next_step = {std::move(advice)}};
+    if (!command.empty()) finding.next_step.action = agent::program_action(std::move(command));
+    return finding;
+}
 
 Json condition_named(const Json& object, const std::string& type) {
     for (const Json& condition : field(object, "/status/conditions"))
@@ -92,7 +95,7 @@ class Inquiry {
         flags_.assign(std::istream_iterator<std::string>(words), {});
     }
 
-    std::optional<Cause> cause_of(const Pod& pod, bool answers) {
+    std::optional<Finding> cause_of(const Pod& pod, bool answers) {
         if (pod.object.is_null()) return not_created(pod);
         if (text_field(pod.object, "/spec/nodeName").empty()) return not_scheduled(pod);
         // The state of the containers is out of date when their node is silent.
@@ -107,7 +110,7 @@ class Inquiry {
     }
 
   private:
-    std::optional<Cause> not_created(const Pod& pod) {
+    std::optional<Finding> not_created(const Pod& pod) {
         const Json event =
             last_event(cluster_.statefulset(), {"FailedCreate"}, "Pod " + pod.name + " ");
         if (event.is_null()) return std::nullopt;
@@ -115,30 +118,32 @@ class Inquiry {
         constexpr std::string_view preamble = "failed error: ";
         if (const std::size_t at = message.find(preamble); at != std::string::npos)
             message.erase(0, at + preamble.size());
-        Cause cause{"Kubernetes cannot create the pod: " + message,
-                    text_field(event, "/firstTimestamp"),
-                    "change the Helm values, or the policy named in this message",
-                    by_kubectl({"describe", "statefulset", cluster_.name()})};
+        Finding cause = pod_finding("Kubernetes cannot create the pod: " + message,
+                                    text_field(event, "/firstTimestamp"),
+                                    "change the Helm values, or the policy named in this message",
+                                    by_kubectl({"describe", "statefulset", cluster_.name()}));
         const std::string sizes =
             "controlPlane.statefulSet.resources or "
             "controlPlane.statefulSet.persistence.volumeClaim.size";
         if (const auto values = values_required_by(message); !values.empty()) {
-            cause.step = "the quota requires resource requests or limits; make this change" +
-                         kept_in_values(values);
-            cause.command = to_set(values);
+            cause.next_step.advice =
+                "the quota requires resource requests or limits; make this change" +
+                kept_in_values(values);
+            cause.next_step.action = agent::program_action(to_set(values));
         } else if (mentions(message, "exceeded quota")) {
-            cause.step = "raise the namespace's quota, or lower " + sizes;
-            cause.command = by_kubectl({"describe", "resourcequota"});
+            cause.next_step.advice = "raise the namespace's quota, or lower " + sizes;
+            cause.next_step.action =
+                agent::program_action(by_kubectl({"describe", "resourcequota"}));
         } else if (mentions(message, " usage per ")) {
-            cause.step = "fit " + sizes + " into the namespace's LimitRange";
-            cause.command = by_kubectl({"describe", "limitrange"});
+            cause.next_step.advice = "fit " + sizes + " into the namespace's LimitRange";
+            cause.next_step.action = agent::program_action(by_kubectl({"describe", "limitrange"}));
         } else if (mentions(message, "PodSecurity") || mentions(message, "security context")) {
-            cause.step = "change controlPlane.statefulSet.security to meet this policy";
+            cause.next_step.advice = "change controlPlane.statefulSet.security to meet this policy";
         }
         return cause;
     }
 
-    std::optional<Cause> not_scheduled(const Pod& pod) {
+    std::optional<Finding> not_scheduled(const Pod& pod) {
         const Json condition = condition_named(pod.object, "PodScheduled");
         const std::string message = text_field(condition, "/message");
         // With WaitForFirstConsumer, a claim is also unbound when no node fits for another reason.
@@ -154,12 +159,12 @@ class Inquiry {
                                ? "bring back or uncordon a node that can reach the pod's volume"
                                : "add or uncordon a node, or change "
                                  "controlPlane.statefulSet.scheduling and delete the pod";
-        return Cause{"no node can run the pod: " + message.substr(0, message.find(" preemption:")),
-                     text_field(condition, "/lastTransitionTime"), step,
-                     by_kubectl({"describe", "nodes"})};
+        return pod_finding(
+            "no node can run the pod: " + message.substr(0, message.find(" preemption:")),
+            text_field(condition, "/lastTransitionTime"), step, by_kubectl({"describe", "nodes"}));
     }
 
-    std::optional<Cause> not_bound(const Pod& pod) {
+    std::optional<Finding> not_bound(const Pod& pod) {
         const std::string name = "data-" + pod.name;
         for (const Json& claim : field(fetched("persistentvolumeclaims"), "/items")) {
             if (text_field(claim, "/metadata/name") != name ||
@@ -168,19 +173,20 @@ class Inquiry {
             Json event = last_event(claim, {"ProvisioningFailed", "FailedBinding"});
             if (event.is_null()) event = last_event(claim, {"ExternalProvisioning"});
             const std::string storage_class = text_field(claim, "/spec/storageClassName");
-            return Cause{"the PersistentVolumeClaim " + name + " has no volume" +
-                             (event.is_null() ? "" : ": " + text_field(event, "/message")),
-                         text_field(claim, "/metadata/creationTimestamp"),
-                         storage_class.empty()
-                             ? "mark a StorageClass as the default, or create a PersistentVolume"
-                             : "check that the StorageClass " + storage_class +
-                                   " exists and that its provisioner is running",
-                         by_kubectl({"get", "storageclasses"})};
+            return pod_finding(
+                "the PersistentVolumeClaim " + name + " has no volume" +
+                    (event.is_null() ? "" : ": " + text_field(event, "/message")),
+                text_field(claim, "/metadata/creationTimestamp"),
+                storage_class.empty()
+                    ? "mark a StorageClass as the default, or create a PersistentVolume"
+                    : "check that the StorageClass " + storage_class +
+                          " exists and that its provisioner is running",
+                by_kubectl({"get", "storageclasses"}));
         }
         return std::nullopt;
     }
 
-    std::optional<Cause> silent_node(const Pod& pod) {
+    std::optional<Finding> silent_node(const Pod& pod) {
         const std::string node = text_field(pod.object, "/spec/nodeName");
         const Json ready = condition_named(fetched("node/" + node), "Ready");
         if (text_field(ready, "/status") == "True") return std::nullopt;
@@ -193,32 +199,34 @@ class Inquiry {
             since = text_field(event, "/lastTimestamp");
         }
         if (text_field(ready, "/status") == "False")
-            return Cause{"the node " + node + " is not ready: " + text_field(ready, "/message"),
-                         since, "repair or drain the node", by_kubectl({"describe", "node", node})};
-        return Cause{
+            return pod_finding(
+                "the node " + node + " is not ready: " + text_field(ready, "/message"), since,
+                "repair or drain the node", by_kubectl({"describe", "node", node}));
+        return pod_finding(
             "the node " + node + " does not answer", since,
             "bring the node back. Let Kubernetes start the pod elsewhere only if you are sure "
             "that the node is powered off",
-            by_kubectl({"delete", "pod", pod.name, "--force"})};
+            by_kubectl({"delete", "pod", pod.name, "--force"}));
     }
 
-    std::optional<Cause> not_started(const Pod& pod, const Json& state) const {
+    std::optional<Finding> not_started(const Pod& pod, const Json& state) const {
         const std::string reason = text_field(state, "/state/waiting/reason");
         const std::string message = text_field(state, "/state/waiting/message", reason);
         const std::string since = text_field(pod.object, "/status/startTime");
         if (mentions(reason, "Image"))
-            return Cause{
+            return pod_finding(
                 "the image " + text_field(state, "/image") + " cannot be pulled: " + message, since,
                 "push the image, or correct quorate.image (registry, tag, pullSecrets), or go "
                 "back with helm rollback",
-                by_kubectl({"describe", "pod", pod.name})};
+                by_kubectl({"describe", "pod", pod.name}));
         if (!reason.ends_with("Error")) return std::nullopt;
-        return Cause{"the container " + text_field(state, "/name") + " cannot start: " + message,
-                     since, "create what is missing, or correct the values and delete the pod",
-                     by_kubectl({"describe", "pod", pod.name})};
+        return pod_finding(
+            "the container " + text_field(state, "/name") + " cannot start: " + message, since,
+            "create what is missing, or correct the values and delete the pod",
+            by_kubectl({"describe", "pod", pod.name}));
     }
 
-    std::optional<Cause> killed_for_memory(const Pod& pod, const Json& state) const {
+    std::optional<Finding> killed_for_memory(const Pod& pod, const Json& state) const {
         const bool is_down = field(state, "/state/terminated").is_object();
         const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
         if (text_field(last, "/reason") != "OOMKilled") return std::nullopt;
@@ -234,19 +242,19 @@ class Inquiry {
         const std::string what = "the kernel killed the container " + name + " for lack of memory";
         const auto bytes = kube::parse_quantity(limit);
         if (!bytes)
-            return Cause{what, at, "request more memory for this container",
-                         by_kubectl({"describe", "pod", pod.name})};
+            return pod_finding(what, at, "request more memory for this container",
+                               by_kubectl({"describe", "pod", pod.name}));
         const std::string twice = std::to_string(bytes->value * 2 >> 20) + "Mi";
         const std::vector<ResourceValue> raised{{name, "limits.memory", twice}};
         Words command = to_set(raised);
         // The rollout would wait for this pod before it reaches it.
         if (text_field(condition_named(pod.object, "Ready"), "/status") != "True")
             and_then(command, by_kubectl({"delete", "pod", pod.name}));
-        return Cause{what + "; its limit is " + limit, at,
-                     "raise the limit" + kept_in_values(raised), command};
+        return pod_finding(what + "; its limit is " + limit, at,
+                           "raise the limit" + kept_in_values(raised), command);
     }
 
-    std::optional<Cause> crashing(const Pod& pod, const Json& state) const {
+    std::optional<Finding> crashing(const Pod& pod, const Json& state) const {
         const bool is_down = field(state, "/state/terminated").is_object();
         const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
         const std::string error = last_error_in(text_field(last, "/message"));
@@ -254,24 +262,24 @@ class Inquiry {
             (!is_down || error.empty()))
             return std::nullopt;
         const std::string name = text_field(state, "/name");
-        return Cause{"the container " + name + " keeps exiting with code " +
-                         std::to_string(number_field(last, "/exitCode")) +
-                         (error.empty() ? "" : ": " + error),
-                     text_field(condition_named(pod.object, "Ready"), "/lastTransitionTime"),
-                     error.empty() ? "read the end of its log" : "do what that message says",
-                     error.empty()
-                         ? by_kubectl({"logs", pod.name, "--container", name, "--previous"})
-                         : Words()};
+        return pod_finding("the container " + name + " keeps exiting with code " +
+                               std::to_string(number_field(last, "/exitCode")) +
+                               (error.empty() ? "" : ": " + error),
+                           text_field(condition_named(pod.object, "Ready"), "/lastTransitionTime"),
+                           error.empty() ? "read the end of its log" : "do what that message says",
+                           error.empty()
+                               ? by_kubectl({"logs", pod.name, "--container", name, "--previous"})
+                               : Words());
     }
 
-    std::optional<Cause> not_mounted(const Pod& pod) {
+    std::optional<Finding> not_mounted(const Pod& pod) {
         if (text_field(pod.object, "/status/phase") != "Pending") return std::nullopt;
         const Json event = last_event(pod.object, {"FailedMount", "FailedAttachVolume"});
         if (event.is_null()) return std::nullopt;
-        return Cause{"a volume cannot be mounted: " + text_field(event, "/message"),
-                     text_field(event, "/firstTimestamp"),
-                     "make that volume available on the pod's node",
-                     by_kubectl({"describe", "pod", pod.name})};
+        return pod_finding("a volume cannot be mounted: " + text_field(event, "/message"),
+                           text_field(event, "/firstTimestamp"),
+                           "make that volume available on the pod's node",
+                           by_kubectl({"describe", "pod", pod.name}));
     }
 
     // Null: it cannot be read.
@@ -323,12 +331,12 @@ void add_causes(const Cluster& cluster, Picture& picture) {
     Inquiry inquiry(cluster);
     for (const auto& [pod, silent_because] : picture.pods) {
         const bool answers = silent_because.empty();
-        if (const auto cause = inquiry.cause_of(pod, answers))
-            picture.status.problems.push_back(
-                {Topic::replica, pod.ordinal,
-                 Instant{} + seconds(seconds_in(cause->since).value_or(0)), cause->what,
-                 answers ? "the agent is running again" : "waits for Kubernetes to run the pod",
-                 cause->step, cause->command});
+        auto cause = inquiry.cause_of(pod, answers);
+        if (!cause) continue;
+        cause->replica = pod.ordinal;
+        cause->doing =
+            answers ? "the agent is running again" : "waits for Kubernetes to run the pod";
+        picture.status.problems.push_back(std::move(*cause));
     }
 }
 
