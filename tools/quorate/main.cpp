@@ -6,6 +6,8 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
+#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/restore/prepare.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace {
@@ -15,28 +17,30 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_up(program);
     add_down(program);
     add_scale(program);
-    add_status(program, Reach::locally);
-    add_wait(program, Reach::locally);
-    add_abort(program, Reach::locally);
-    add_explain(program, Reach::locally);
-    add_report(program, Reach::locally);
-    add_log(program, Reach::locally);
-    add_journal(program, Reach::locally);
+    add_status(program, directory_locator);
+    add_wait(program, directory_locator);
+    add_abort(program, directory_locator);
+    add_explain_also_of_files(program, directory_locator);
+    add_report_also_of_files(program);
+    add_log(program, directory_locator);
+    add_journal_export(add_journal(program));
     add_replay(program);
-    add_recover(program, Reach::locally);
+    add_recover_read(add_recover(program, directory_locator));
     add_set_aside(program);
     add_backup(program);
-    add_snapshot(program);
-    add_restore(program);
+    add_snapshot_also_of_any_etcd(program, directory_locator);
+    const Verb restore = add_restore_with_kept_plan(program, directory_locator);
+    add_restore_receive(restore);
+    add_restore_prepare(restore);
     add_migrate(program);
     add_config(program);
     add_sim(program);
-    add_upgrade(program, Reach::locally);
-    add_set(program, Reach::locally);
-    add_certificates(program, Reach::locally);
+    add_upgrade(program);
+    add_set(program);
+    add_certificates(program, directory_locator);
     add_run(program);
     add_control_plane(program);
-    add_relay(program);
+    add_relay(program, directory_locator);
     add_delete_stuck_pods(program);
     add_version(program);
 }

@@ -1,21 +1,13 @@
 #include "tools/quorate/salvage.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <fstream>
-#include <future>
 #include <iostream>
 
+#include <nlohmann/json.hpp>
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/config/vcluster/config.hpp"
-#include "adapters/machine/record.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"
@@ -23,10 +15,8 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
-#include "tools/quorate/kubernetes/backup_store.hpp"
-#include "tools/quorate/kubernetes/restore.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/restores.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/salvage_plan.hpp"
@@ -35,50 +25,22 @@ namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::json;
-
-constexpr Span read_in_pod_deadline = hours(1);  // copies each database several times
-
-Result<machine::Setup> setup_in(const machine::Layout& layout) {
-    const auto setup = machine::read_setup(layout.setup());
-    if (!setup) return tl::unexpected(setup.error());
-    if (!*setup) return refused("is missing; run quorate up", layout.setup());
-    return **setup;
-}
-
-Result<ClusterRecord> record_of_target(const Remote& target) {
-    const auto record =
-        QUORATE_TRY(target.cluster() ? kubectl::record_there(*target.cluster())
-                                     : machine::read_record(target.home()->record()));
-    if (!record)
-        return refused("is missing; see " + target.command("status"), "the cluster record");
-    return *record;
-}
 
 // Reads the volumes and the backup of one cluster. Its copies are deleted with it.
 class SalvageReader {
   public:
-    SalvageReader(const Remote& target, ClusterRecord record)
-        : target_(target),
+    SalvageReader(const Remote& target, const Restores& restores, ClusterRecord record)
+        : restores_(restores),
           record_(std::move(record)),
-          scratch_(scratch_path(target.home() ? target.home()->root() : fs::temp_directory_path(),
-                                "salvage")) {}
+          scratch_(scratch_path(workplace_of(target), "salvage")) {}
 
+    const Restores& restores() const { return restores_; }
     Epoch epoch() const { return record_.epoch; }
 
     // `store`: of the cluster's backup; empty: it has none.
     Result<SalvagePlan> plan(Source backup, const std::string& store, const ClusterStatus& status) {
-        if (auto made = make_directory(scratch_.path()); !made) return tl::unexpected(made.error());
-        // Pods read at the same time; on one machine the copies would share one disk.
-        const auto policy = target_.cluster() ? std::launch::async : std::launch::deferred;
-        std::vector<std::future<SurveyedReplica>> asked;
-        for (const kubectl::Pod& one : target_.replicas())
-            asked.push_back(std::async(policy, [this, one] {
-                return SurveyedReplica{one.ordinal, survey(one)};
-            }));
-        std::vector<SurveyedReplica> replicas;
-        for (auto& one : asked)
-            replicas.push_back(one.get());
+        QUORATE_TRY(make_directory(scratch_.path()));
+        const auto replicas = restores_.survey_volumes(record_, scratch_.path());
         if (backup.place.empty()) backup.place = store;
         std::optional<Result<SurveyedBackup>> fetched;
         if (!backup.place.empty()) fetched = fetch_backup(backup, backup.place == store);
@@ -90,8 +52,7 @@ class SalvageReader {
         Source file{.place = backup_file(), .name = {}, .ancestry = backup_ancestry_};
         if (!source.replica) return file;
         file.place = scratch_ / "salvaged.db";
-        if (auto written = write(source, file.place); !written)
-            return tl::unexpected(written.error());
+        QUORATE_TRY(restores_.write_salvaged(record_, source, scratch_.path(), file.place));
         const auto content = revisions::read_content(file.place);
         if (!content) return tl::unexpected(content.error());
         file.ancestry =
@@ -105,67 +66,10 @@ class SalvageReader {
   private:
     fs::path backup_file() const { return scratch_ / "backup.db"; }
 
-    Result<agent::SurveyedVolume> volume_here(Ordinal replica) const {
-        const auto setup = setup_in(*target_.home());
-        if (!setup) return tl::unexpected(setup.error());
-        const auto etcd = process::find_etcd(etcd_of(*setup, replica).string());
-        if (!etcd) return tl::unexpected(etcd.error());
-        return agent::SurveyedVolume{{target_.home()->replica(replica)},
-                                     record_.lineage,
-                                     record_.epoch,
-                                     *etcd,
-                                     scratch_ / "replay"};
-    }
-
-    kubectl::Words read_command() const {
-        return {"quorate",
-                "recover",
-                "read",
-                "--lineage",
-                record_.lineage.value,
-                "--epoch",
-                std::to_string(record_.epoch.value)};
-    }
-
-    Result<agent::VolumeSurvey> survey(const kubectl::Pod& pod) const {
-        if (target_.home()) {
-            const auto volume = volume_here(pod.ordinal);
-            return volume ? survey_volume(*volume) : tl::unexpected(volume.error());
-        }
-        const auto said = target_.cluster()->exec(pod, read_command(), -1, read_in_pod_deadline);
-        return said ? agent::survey_in(json_in(*said)) : tl::unexpected(said.error());
-    }
-
-    Result<void> write(const SourceDetails& source, const fs::path& to) const {
-        if (target_.home()) {
-            const auto volume = volume_here(*source.replica);
-            if (!volume) return tl::unexpected(volume.error());
-            return write_source(*volume, source.name, source.digest, to);
-        }
-        const FileDescriptor out(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-        if (out.get() < 0) return failed("create", errno, to);
-        kubectl::Words command = read_command();
-        command.insert(command.end(), {"--source", source.name, "--digest", source.digest});
-        const auto& pods = target_.cluster()->pods();
-        const auto pod = std::ranges::find(pods, *source.replica, &kubectl::Pod::ordinal);
-        // The restore checks the snapshot's checksum, so a stream that ends early is noticed.
-        const auto said = target_.cluster()->exec(*pod, command, out.get(), read_in_pod_deadline);
-        return said ? Result<void>() : tl::unexpected(said.error());
-    }
-
-    Result<SurveyedBackup> fetch_backup(Source source, bool is_own_store) {
+    Result<SurveyedBackup> fetch_backup(const Source& named, bool is_own_store) {
+        Source source = QUORATE_TRY(restores_.reach(named));
         source.workplace = scratch_.path();
-        source.asker = {record_.lineage, record_.epoch, record_.cluster_id, record_.home};
-        if (const auto& home = target_.home()) {
-            source.asker = former_owner(*home);
-            const auto volume = volume_here(Ordinal{0});
-            if (volume) source.etcd = volume->etcd.path;
-            if (is_own_store) source.spool = home->spool();
-            use_remembered_variables(*home, source.place);
-        } else if (auto reached = kubectl::reach_store(*target_.cluster(), source.place);
-                   !reached) {
-            return tl::unexpected(reached.error());
-        }
+        if (is_own_store) source.spool = restores_.spool();
         const auto fetched = fetch_source(source, backup_file(), warn);
         if (!fetched) return tl::unexpected(fetched.error());
         if (!fetched->cluster.value.empty() && fetched->cluster != record_.lineage)
@@ -181,7 +85,7 @@ class SalvageReader {
             content->revision};
     }
 
-    const Remote& target_;
+    const Restores& restores_;
     const ClusterRecord record_;
     const Scratch scratch_;
     std::vector<Fork> backup_ancestry_;
@@ -207,16 +111,16 @@ tl::expected<ClusterStatus, Exit> status_without_quorum(Remote& target) {
 // Calls `act` while the reader's copies exist.
 Exit with_plan(Remote& target, const SalvageArguments& arguments,
                const std::function<Exit(const SalvagePlan&, const SalvageReader&)>& act) {
-    if (const auto* home = target.home()) {
-        if (auto machine = must_not_be_in_a_pod(*home, "use kubectl quorate recover"); !machine)
-            return fail(Exit::usage, machine.error());
-        if (auto owned = must_own(*home); !owned) return fail(Exit::usage, owned.error());
-    }
+    const auto restores = target.restores("recover");
+    if (!restores) return fail(Exit::usage, restores.error());
     const auto status = status_without_quorum(target);
     if (!status) return status.error();
-    const auto record = record_of_target(target);
+    const auto record = (*restores)->record();
     if (!record) return target.print_failure(record.error());
-    SalvageReader reader(target, *record);
+    if (!*record)
+        return fail(Exit::refused,
+                    "the cluster record: is missing; see " + target.command("status"));
+    SalvageReader reader(target, **restores, **record);
     const auto plan = reader.plan(arguments.backup, status->backup.store, *status);
     return plan ? act(*plan, reader) : fail(Exit::failed, plan.error());
 }
@@ -233,48 +137,6 @@ Result<void> consent_to(const SalvagePlan& plan, const RankedSource& chosen,
                         const SalvageArguments& arguments) {
     const std::string& name = chosen.source.name;
     return check_consent(plan.details.at(name).losses, arguments.backup.give_up, name);
-}
-
-struct ReadArguments {
-    std::string lineage;
-    std::uint64_t epoch = 0;
-    std::string source;
-    std::string digest;
-    std::string volume = kube::pod_data_dir;
-    std::string etcd;
-};
-
-Result<void> print_source(const agent::SurveyedVolume& volume, const ReadArguments& arguments) {
-    const fs::path file = volume.scratch / "salvaged.db";
-    if (auto written = write_source(volume, arguments.source, arguments.digest, file); !written)
-        return written;
-    std::ostream out(unfiltered(std::cout));
-    if (!(out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush))
-        return failed("write", errno, "standard output");
-    return {};
-}
-
-Exit read_volume(ReadArguments arguments) {
-    if (arguments.etcd.empty()) {
-        const auto configured = vcluster::read_config("/etc/quorate/vcluster.yaml");
-        if (!configured) return fail(Exit::usage, configured.error());
-        arguments.etcd = configured->etcd;
-    }
-    const auto etcd = process::find_etcd(arguments.etcd);
-    if (!etcd) return fail(Exit::usage, etcd.error());
-    const disk::Volume root{arguments.volume};
-    // The volume is the only place in a pod that has room for a database.
-    const Scratch scratch(scratch_path(disk::workplace(root), "salvage"));
-    const agent::SurveyedVolume volume{root, Lineage{arguments.lineage}, Epoch{arguments.epoch},
-                                       *etcd, scratch.path()};
-    if (!arguments.source.empty()) {
-        const auto sent = print_source(volume, arguments);
-        return sent ? Exit::ok : fail(Exit::failed, sent.error());
-    }
-    const auto survey = survey_volume(volume);
-    if (!survey) return fail(Exit::failed, survey.error());
-    std::cout << json_line(json_of(*survey)) << std::endl;
-    return Exit::ok;
 }
 
 }  // namespace
@@ -300,7 +162,7 @@ Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
                                          " --salvage");
         const auto agreed = chosen ? consent_to(plan, *chosen, arguments) : Result<void>();
         if (!agreed) chosen = nullptr;
-        if (!printed(arguments, json_of(plan, chosen)))
+        if (!printed(arguments.format, json_of(plan, chosen)))
             std::cout << render(plan, chosen, commands) << std::flush;
         if (chosen != nullptr) return Exit::ok;
         if (!agreed) return fail(Exit::refused, agreed.error());
@@ -336,25 +198,11 @@ Exit apply_salvage(const SalvageArguments& arguments) {
         if (!source) return fail(Exit::failed, source.error());
         source->give_up = arguments.backup.give_up;
         if (const auto status = status_without_quorum(*target); !status) return status.error();
-        return apply_restore(*target,
+        return apply_restore(*target, reader.restores(),
                              {*source, chosen->source.name, newest_possible_revision(plan.ranking),
                               arguments.token, reader.epoch(), true},
                              *wait);
     });
-}
-
-void add_recover_read(const Verb& recover) {
-    auto arguments = std::make_shared<ReadArguments>();
-    const Verb verb =
-        recover.add_verb("read", "in a pod: reads the volume for kubectl quorate recover");
-    verb.add_option("--lineage", arguments->lineage, "lineage of the cluster").required();
-    verb.add_option("--epoch", arguments->epoch, "epoch of the cluster").required();
-    verb.add_option("--source", arguments->source,
-                    "print this source as a snapshot, instead of the list of all sources");
-    verb.add_option("--digest", arguments->digest, "digest of that source in the list");
-    verb.add_option("--volume", arguments->volume, "directory of the volume").show_default();
-    verb.add_option("--etcd", arguments->etcd, "etcd binary; default: the one that the pod runs");
-    verb.runs([arguments] { return read_volume(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -6,12 +6,14 @@
 #include <optional>
 #include <string>
 
-#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
 
 namespace quorate::cli {
 
 struct SalvageArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
     Source backup;    // its place is empty for the cluster's own store
     std::string use;  // the name of a source; empty: the best, if nothing stands in the way
     std::string token;
@@ -27,8 +29,5 @@ Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments);
 // Reads all sources again, and restores the one that has the token. While that restore runs, the
 // command only watches it.
 Exit apply_salvage(const SalvageArguments& arguments);
-
-// `quorate recover read`, which kubectl quorate runs in each pod.
-void add_recover_read(const Verb& recover);
 
 }  // namespace quorate::cli

@@ -202,7 +202,7 @@ TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
     std::vector<PodReply> replies = two_of_three();
     agent::AgentStatus answer = own_answer(1);
     answer.view.authority.reset();
-    replies[1].said = agent::statuses_text({answer});
+    replies[1].output = agent::statuses_text({answer});
     EXPECT_FALSE(picture_of(statefulset, replies, db).status.authority);
 }
 
@@ -210,7 +210,7 @@ TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
     std::vector<PodReply> replies = two_of_three();
     agent::AgentStatus answer = own_answer(0);
     answer.self.agent->control_plane = {true, 7, 2, "exited unexpectedly, signal 9"};
-    replies[0].said = agent::statuses_text({answer});
+    replies[0].output = agent::statuses_text({answer});
     // Kubernetes sorts the containers by name.
     Json& containers = replies[0].pod.object["status"]["containerStatuses"];
     containers.insert(containers.begin(), Json{{"name", "control-plane"}, {"restartCount", 9}});
@@ -255,7 +255,7 @@ TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     const NextStep step{"run", StepAction{ActionKind::plan_recovery}};
     answer.view.parked = {ParkedBy::space, {}, "the database is full", step};
     answer.view.diagnosis.findings = {{Topic::parked, {}, {}, "the database is full", "", step}};
-    replies[0].said = agent::statuses_text({answer});
+    replies[0].output = agent::statuses_text({answer});
     const std::string text = render_verdict(picture_of(statefulset, replies, db), db);
     EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),

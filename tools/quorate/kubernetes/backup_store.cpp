@@ -1,9 +1,16 @@
 #include "tools/quorate/kubernetes/backup_store.hpp"
 
+#include <algorithm>
+#include <cerrno>
+#include <iostream>
+#include <utility>
+#include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/config/backup_settings.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/object_store/remote.hpp"
+#include "adapters/revisions/import/archive.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -26,13 +33,14 @@ Result<std::optional<Pod>> pod_of_backup(const Cluster& cluster) {
         "deployment " + cluster.name() + "-backup");
 }
 
-}  // namespace
-
+// False: `place` is certainly not such a store, so no cluster has to be asked. A directory that
+// exists on this machine is always the one that is meant.
 bool may_be_in_a_pod(const std::string& place) {
     if (place.starts_with(store::in_pod)) return true;
     return place.starts_with("file:///") && !present(directory_of_store(place));
 }
 
+// nullopt: it is not such a store. Unavailable: the pod that has it does not exist.
 Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::string& place) {
     if (!may_be_in_a_pod(place)) return std::optional<Pod>();
     const auto config = cluster.get({"configmap", cluster.name() + "-config"});
@@ -52,6 +60,24 @@ Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::str
                        cluster.name());
 }
 
+// `command` prints the snapshot. The hash at its end shows whether all of it has arrived.
+Exit download(const Cluster& cluster, const Pod& pod, const Words& command, const std::string& to) {
+    if (present(to)) return fail(Exit::usage, to + ": already exists");
+    const Scratch part(to + ".part");
+    const FileDescriptor file(create_private_file(part.path()));
+    if (file.get() < 0) return fail(Exit::failed, failed("create", errno, part.path()).value());
+    if (const auto copied = cluster.exec(pod, command, file.get()); !copied)
+        return print_failure(copied.error(), cluster.spoken());
+    if (auto whole = revisions::unpack_snapshot(part.path(), to); !whole)
+        return fail(Exit::failed,
+                    "the download is incomplete: " + whole.error().what + "; try again");
+    std::cout << "written to " << to << "; to restore it: etcdutl snapshot restore " << to
+              << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
 Result<void> reach_store(const Cluster& cluster, const std::string& place) {
     const auto pod = pod_with_store(cluster, place);
     if (!pod) return tl::unexpected(pod.error());
@@ -60,6 +86,28 @@ Result<void> reach_store(const Cluster& cluster, const std::string& place) {
         return unavailable(trouble, (*pod)->name);
     store::reach_through(place, cluster.exec_command(**pod, {"quorate", "backup", "serve", place}));
     return {};
+}
+
+std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words) {
+    const std::string place = words.at(1);
+    if (!may_be_in_a_pod(place)) return std::nullopt;
+    const auto cluster = Cluster::find(arguments);
+    if (!cluster) return cluster.error();
+    const auto pod = pod_with_store(*cluster, place);
+    if (!pod) return print_failure(pod.error(), cluster->spoken());
+    if (!*pod) return std::nullopt;
+    // A private key stays on this machine, so the data comes here instead.
+    if (const auto key = std::ranges::find(words, "--identity");
+        key != words.end() && present(*std::next(key))) {
+        const auto reached = reach_store(*cluster, place);
+        if (reached) return std::nullopt;
+        return print_failure(reached.error(), cluster->spoken());
+    }
+    const bool gets = words.front() == "get";
+    const std::string to = gets ? std::exchange(words.back(), "-") : "";
+    words.insert(words.begin(), {"quorate", "snapshot"});
+    if (gets) return download(*cluster, **pod, words, to);
+    return print_failure(cluster->become(**pod, words), cluster->spoken());
 }
 
 }  // namespace quorate::cli::kubectl

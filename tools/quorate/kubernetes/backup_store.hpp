@@ -9,14 +9,10 @@
 
 namespace quorate::cli::kubectl {
 
-// False: `place` is certainly not such a store, so no cluster has to be asked. A directory that
-// exists on this machine is always the one that is meant.
-bool may_be_in_a_pod(const std::string& place);
-
-// A pod that has the store; nullopt: it is not such a store. Unavailable: that pod does not exist.
-Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::string& place);
-
-// If it is such a store, this process reads it through that pod from now on.
+// If `place` is such a store, this process reads it through that pod from now on.
 Result<void> reach_store(const Cluster& cluster, const std::string& place);
+
+// As Locator::run_at_store(). Finds the cluster only for a store that may be in a pod.
+std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words);
 
 }  // namespace quorate::cli::kubectl

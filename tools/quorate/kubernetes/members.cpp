@@ -2,12 +2,12 @@
 #include <iostream>
 #include <map>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/store.hpp"
 #include "core/model/record.hpp"
 #include "tools/quorate/kubernetes/roster.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
-#include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/remote/by_kubectl.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -49,14 +49,19 @@ Result<std::optional<ClusterRecord>> record_of(const Cluster& cluster) {
     return kube::record_in(*object, names);
 }
 
-Exit members(const CommonArguments& arguments) {
+struct MembersArguments : CommonArguments {
+    OutputFormat format;
+};
+
+Exit members(const MembersArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     const auto record = record_of(*cluster);
     if (!record) return print_failure(record.error(), cluster->spoken());
     const auto list = list_of(*cluster);
     const Roster roster = roster_of(cluster->name(), list ? *list : Json(), **record);
-    if (!printed(arguments, json_of(roster))) std::cout << render_roster(roster) << std::flush;
+    if (!printed(arguments.format, json_of(roster)))
+        std::cout << render_roster(roster) << std::flush;
     // The record alone is useful too: a recovery is based on it.
     if (!list) return print_failure(list.error(), cluster->spoken());
     return Exit::ok;
@@ -65,11 +70,11 @@ Exit members(const CommonArguments& arguments) {
 }  // namespace
 
 void add_members(const Verb& program) {
-    auto arguments = std::make_shared<CommonArguments>();
+    auto arguments = std::make_shared<MembersArguments>();
     const Verb verb =
         program.add_verb("members", "compares etcd's member list with the cluster record");
     add_target(verb, *arguments);
-    add_formats(verb, *arguments, Formats::machine);
+    KubectlLocator().add_format(verb, arguments->format, Formats::of_results);
     verb.runs([arguments] { return members(*arguments); });
 }
 

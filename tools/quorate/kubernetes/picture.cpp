@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/status/status_json.hpp"
 #include "adapters/status/word_for.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -65,9 +65,9 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     picture.statefulset = statefulset;
     std::vector<agent::AgentStatus> answers;
     for (const PodReply& one : replies) {
-        auto own = agent::statuses_in(one.said.value_or(""));
-        picture.pods.push_back({one.pod, !one.said
-                                             ? in_kubectls_words(one.said.error().what, spoken)
+        auto own = agent::statuses_in(one.output.value_or(""));
+        picture.pods.push_back({one.pod, !one.output
+                                             ? in_kubectls_words(one.output.error().what, spoken)
                                          : own.empty() ? "its response has an unknown format"
                                                        : ""});
         if (!own.empty()) answers.push_back(std::move(own.front()));

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "tools/quorate/kubernetes/verbs.hpp"
+#include "tools/quorate/remote/by_kubectl.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli::kubectl {
@@ -12,24 +13,26 @@ bool is_plugin(const char* program) {
 }
 
 void add_verbs(const Verb& program) {
-    add_status(program, Reach::by_kubectl);
-    add_wait(program, Reach::by_kubectl);
-    add_abort(program, Reach::by_kubectl);
-    kubectl::add_members(program);
-    add_explain(program, Reach::by_kubectl);
-    add_report(program, Reach::by_kubectl);
-    add_log(program, Reach::by_kubectl);
-    add_recover(program, Reach::by_kubectl);
-    add_journal(program, Reach::by_kubectl);
+    add_status(program, kubectl_locator);
+    add_wait(program, kubectl_locator);
+    add_abort(program, kubectl_locator);
+    add_members(program);
+    add_explain(program, kubectl_locator);
+    add_report(program, kubectl_locator);
+    add_log(program, kubectl_locator);
+    add_recover(program, kubectl_locator);
+    add_journal_download(add_journal(program), kubectl_locator);
     add_replay(program);
-    kubectl::add_policy(program);
-    kubectl::add_resize(program);
-    kubectl::add_pause(program);
-    kubectl::add_snapshot(program);
-    kubectl::add_restore(program);
-    add_certificates(program, Reach::by_kubectl);
-    add_upgrade(program, Reach::by_kubectl);
-    add_set(program, Reach::by_kubectl);
+    add_policy(program);
+    add_resize(program);
+    add_pause(program);
+    add_snapshot(program, kubectl_locator);
+    add_restore(program, kubectl_locator);
+    add_certificates(program, kubectl_locator);
+    program.add_verb("upgrade", "names the helm command that changes the image")
+        .passes_on([](const auto&) { return fail(Exit::usage, upgrade_with_helm); });
+    program.add_verb("set", "names the helm command that changes a setting")
+        .passes_on([](const auto&) { return fail(Exit::usage, set_with_helm); });
     add_version(program);
 }
 

@@ -1,4 +1,4 @@
-// Verbs of kubectl quorate. Those that it shares with quorate are in ../verbs.hpp.
+// The verbs that only Kubernetes has. All others are in tools/quorate/verbs/verbs.hpp.
 #pragma once
 
 #include "tools/cli/command_line.hpp"
@@ -8,8 +8,6 @@ namespace quorate::cli::kubectl {
 void add_members(const Verb& program);
 void add_policy(const Verb& program);
 void add_pause(const Verb& program);  // and resume
-void add_snapshot(const Verb& program);
-void add_restore(const Verb& program);
 void add_resize(const Verb& program);
 
 }  // namespace quorate::cli::kubectl

@@ -20,7 +20,7 @@
 #include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
 
 namespace quorate::cli {
@@ -194,7 +194,7 @@ class RunningCluster final : public migration::MigrationTarget {
         Polling polling(cluster_, may_be_closed(state_) ? outage_while_closed_max : outage_max);
         while (!result && result.error().kind == FailureKind::unavailable && !stop_requested() &&
                polling.next()) {
-            if (const auto leader = leading_member(layout_, cluster_status(layout_)))
+            if (const auto leader = MachineRemote(layout_).member(MemberChoice::leader))
                 leader_ = leader->client;
             result = call();
         }
@@ -226,7 +226,7 @@ class RunningCluster final : public migration::MigrationTarget {
         QUORATE_TRY(await_no_operation());
         Result<ServingMember> leader;
         QUORATE_TRY(await_cluster("a member that serves", [&]() -> Result<bool> {
-            leader = leading_member(layout_, cluster_status(layout_));
+            leader = MachineRemote(layout_).member(MemberChoice::leader);
             return leader.has_value();
         }));
         return leader;
@@ -260,7 +260,8 @@ class RunningCluster final : public migration::MigrationTarget {
         QUORATE_TRY(await_cluster("all replicas to serve", [&]() -> Result<bool> {
             const auto status = cluster_status(layout_);
             // The first replica serves, and lets leases end, long before all of them do.
-            if (const auto member = leading_member(layout_, status); member && repeater_)
+            if (const auto member = MachineRemote(layout_).member(MemberChoice::leader);
+                member && repeater_)
                 repeater_->renew_leases(*member->client);
             return has_come({"steady", std::nullopt}, status);
         }));
@@ -280,7 +281,7 @@ class RunningCluster final : public migration::MigrationTarget {
     migration::MigrationState& state_;
     const migration::MigrationFiles files_{layout_.cluster()};
     const ClientSwitch switch_{files_.folder()};
-    LocalRemote cluster_{layout_};
+    MachineRemote cluster_{layout_};
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
     Instant closing_at_;  // since boot
@@ -355,7 +356,7 @@ class RequestedMigration {
         if (state_.phase == MigrationPhase::switching) return {};
         // If the clients have moved by themselves, the source must stay closed.
         if (state_.phase == MigrationPhase::closing)
-            if (const auto member = leading_member(layout_, cluster_status(layout_)))
+            if (const auto member = MachineRemote(layout_).member(MemberChoice::leader))
                 return cluster_.must_have_no_client_writes(*member->client);
         if (may_be_closed(state_)) return {};
         migration::Source& opened = *QUORATE_TRY(source());

@@ -4,12 +4,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
-#include <future>
 #include <system_error>
 
 #include "adapters/base/files.hpp"
-#include "adapters/http/client.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/lease.hpp"
 #include "adapters/machine/record.hpp"
@@ -21,36 +18,6 @@
 namespace quorate::cli {
 
 namespace {
-
-std::optional<AgentStatus> status_page(const std::string& host) {
-    return agent::status_in(
-        http::get({host, kube::pod_pages_port, "/status"}, ask_deadline).value_or(""));
-}
-
-// https://HOST:PORT
-std::string host_in(const std::string& url) {
-    const std::size_t from = url.find("://");
-    if (from == std::string::npos) return "";
-    return url.substr(from + 3, url.rfind(':') - from - 3);
-}
-
-ClusterStatus pod_status(const machine::Layout& layout) {
-    std::vector<AgentStatus> answers = ask_status(layout);
-    // The backup's pod has no agent. This Service leads to any of them.
-    if (const char* agents = std::getenv("QUORATE_AGENTS"); agents != nullptr && answers.empty())
-        if (auto any = status_page(agents)) answers.push_back(std::move(*any));
-    if (answers.empty()) return agent::merge({}, answers);
-    std::vector<std::future<std::optional<AgentStatus>>> asked;
-    for (const MemberReport& member : answers.front().view.members)
-        if (member.ordinal != answers.front().self.ordinal && asked.size() < limits::replicas_max)
-            asked.push_back(
-                std::async(std::launch::async, status_page, host_in(member.client_url)));
-    for (auto& one : asked)
-        if (auto other = one.get()) answers.push_back(std::move(*other));
-    ClusterStatus status = merge({.authority = lease_holder_in(answers)}, answers);
-    status.backup_step = agent::backup_step_in_pods;
-    return status;
-}
 
 // While no agent answers, the file still says whether there is a backup.
 agent::BackupReport backup_by_file(const machine::Layout& layout) {
@@ -91,7 +58,6 @@ void name_failing_disk(Finding& problem, const machine::Layout& layout, const ag
 }  // namespace
 
 ClusterStatus cluster_status(const machine::Layout& layout) {
-    if (is_pod(layout)) return pod_status(layout);
     agent::Known known;
     if (const auto desired = machine::read_desired(layout.desired()); desired && *desired)
         known.desired = (*desired)->replicas;

@@ -23,8 +23,7 @@ using agent::reachable;
 
 inline constexpr Span request_deadline = agent::request_patience + seconds(5);
 
-// The status of the whole cluster, merged from all answers. In a pod, the other agents answer on
-// their page /status.
+// The status of the whole cluster on this machine, merged from all answers.
 ClusterStatus cluster_status(const machine::Layout& layout);
 
 // Whether the etcd of this member trusts other CAs than these fingerprints. False when no etcd

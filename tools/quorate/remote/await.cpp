@@ -9,10 +9,8 @@
 #include "adapters/config/settings.hpp"
 #include "adapters/status/findings.hpp"
 #include "adapters/status/word_for.hpp"
-#include "tools/quorate/home.hpp"
 #include "tools/quorate/print/status_text.hpp"
-#include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -36,7 +34,9 @@ Exit did_not_come(const Awaited& awaited, const ClusterStatus& status, Span time
 
 }  // namespace
 
-Polling::Polling(const Remote& target, Span timeout) : target_(target), timeout_(timeout) {}
+Polling::Polling(const Remote& target, Span timeout) : target_(&target), timeout_(timeout) {}
+
+Polling::Polling(Span timeout, Span pause) : timeout_(timeout), pause_(pause) {}
 
 bool Polling::next() {
     if (!began_) {
@@ -45,14 +45,23 @@ bool Polling::next() {
     }
     const Span waited = clock::since_boot() - *began_;
     if (waited >= timeout_ || cluster_has_stopped()) return false;
-    // Agents send no events.
-    std::this_thread::sleep_for(std::chrono::microseconds(target_.polling_pause(waited).us));
+    const Span pause = target_ != nullptr ? target_->polling_pause(waited) : pause_;
+    std::this_thread::sleep_for(std::chrono::microseconds(pause.us));  // there is no event
+    return true;
+}
+
+bool Polling::until(const std::function<bool()>& is_done) {
+    if (!began_) restart_timeout();
+    while (!is_done())
+        if (!next()) return false;
     return true;
 }
 
 void Polling::restart_timeout() { began_ = clock::since_boot(); }
 
-bool Polling::cluster_has_stopped() const { return target_.has_stopped(); }
+bool Polling::cluster_has_stopped() const {
+    return target_ != nullptr && !target_->check_running();
+}
 
 Progress::Progress(std::ostream& steps)
     : steps_(steps), quiet_until_(clock::since_boot() + quiet_for) {}
@@ -97,11 +106,6 @@ bool has_come(const Awaited& awaited, const ClusterStatus& status) {
     if (awaited.state == "paused")
         return status.desired == 0U && status.members.empty() && status.problems.empty();
     return word_for(status.phase) == awaited.state;
-}
-
-Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout) {
-    LocalRemote target(layout);
-    return await(target, awaited, timeout);
 }
 
 Exit await(Remote& target, const Awaited& awaited, Span timeout) {

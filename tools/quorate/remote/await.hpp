@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "adapters/machine/layout.hpp"
+#include <functional>
 #include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
@@ -15,21 +15,27 @@ namespace quorate::cli {
 
 class Remote;
 
-// Paces a loop that asks the agents until a deadline.
+// Paces a loop that asks until a deadline, where no event announces the answer.
 //
 //     for (Polling polling(target, timeout); polling.next();) ...
+//     const bool is_gone = Polling(timeout, pause).until([&] { return !present(file); });
 class Polling {
   public:
-    Polling(const Remote& target, Span timeout);
+    Polling(const Remote& target, Span timeout);  // at the pace that suits its agents
+    Polling(Span timeout, Span pause);
+
     // True at once the first time, and later after a pause. False: the time is over, or
     // cluster_has_stopped().
     bool next();
+    // Asks at least once. Several calls share the timeout. False: as for next().
+    bool until(const std::function<bool()>& is_done);
     void restart_timeout();
-    bool cluster_has_stopped() const;  // the `up` of the directory has ended
+    bool cluster_has_stopped() const;  // see Remote::check_running()
 
   private:
-    const Remote& target_;
+    const Remote* target_ = nullptr;
     Span timeout_;
+    Span pause_;  // without a target
     std::optional<Instant> began_;
 };
 
@@ -60,6 +66,5 @@ bool has_come(const Awaited& awaited, const agent::ClusterStatus& status);
 // Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended. After a few seconds it prints to stderr what it is waiting for.
 Exit await(Remote& target, const Awaited& awaited, Span timeout);
-Exit await(const machine::Layout& layout, const Awaited& awaited, Span timeout);
 
 }  // namespace quorate::cli

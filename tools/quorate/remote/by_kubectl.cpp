@@ -1,32 +1,124 @@
 #include "tools/quorate/remote/by_kubectl.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <ctime>
 #include <iostream>
 
+#include "adapters/base/file_writer.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/journal/export.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
+#include "tools/quorate/remote/forwarded_member.hpp"
+#include "tools/quorate/remote/logs.hpp"
 
 namespace quorate::cli {
+namespace {
 
-kubectl::Picture KubectlRemote::picture() const {
+kubectl::Picture whole_picture(const kubectl::Cluster& cluster) {
     kubectl::Picture seen =
-        picture_of(cluster_.statefulset(), cluster_.exec_everywhere({"quorate", "status", "--own"}),
-                   cluster_.spoken());
-    add_causes(cluster_, seen);
-    add_pod_rollout(cluster_, seen);
+        picture_of(cluster.statefulset(), cluster.exec_everywhere({"quorate", "status", "--own"}),
+                   cluster.spoken());
+    add_causes(cluster, seen);
+    add_pod_rollout(cluster, seen);
     return seen;
 }
 
-Result<ClusterStatus> KubectlRemote::status() {
-    QUORATE_TRY(cluster_.refresh());
-    return picture().status;
+std::vector<std::string> texts_in(const nlohmann::json& list) {
+    std::vector<std::string> texts;
+    for (const nlohmann::json& item : list)
+        if (item.is_string()) texts.push_back(item);
+    return texts;
 }
 
-Exit KubectlRemote::print_status(const kubectl::CommonArguments& output) const {
-    const kubectl::Picture seen = picture();
-    if (!printed(output, json_of(seen))) {
-        const auto width = output.output == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
+// Reads the output of `quorate explain --output json`.
+ReplicaDecisions decisions_in(const std::string& text) {
+    ReplicaDecisions found;
+    for (const nlohmann::json& one : json_in(text))
+        if (one.contains("at_us"))
+            found.push_back({Ordinal{static_cast<std::uint32_t>(number_field(one, "/replica"))},
+                             {EventSeq{static_cast<std::uint64_t>(number_field(one, "/event"))},
+                              Instant{number_field(one, "/at_us")}, text_field(one, "/observation"),
+                              texts_in(field(one, "/rules")), text_field(one, "/reason"),
+                              texts_in(field(one, "/commands"))}});
+    return found;
+}
+
+class KubectlLogs final : public Logs {
+  public:
+    explicit KubectlLogs(const kubectl::Cluster& cluster) : cluster_(cluster) {}
+
+    std::string title() const override { return cluster_.space() + "/" + cluster_.name(); }
+
+    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
+        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
+        kubectl::Words words{"quorate", "explain", "--output", "json"};
+        if (query.event) words.insert(words.end(), {"--event", std::to_string(*query.event)});
+        if (query.last) words.insert(words.end(), {"--last", std::to_string(*query.last)});
+        return ask_each<ReplicaDecisions>(
+            replicas, [&](Ordinal replica) -> Result<ReplicaDecisions> {
+                return decisions_in(QUORATE_TRY(cluster_.exec(cluster_.pod(replica), words)));
+            });
+    }
+
+    std::string causes_outside() const override {
+        return render_verdict(whole_picture(cluster_), cluster_.spoken());
+    }
+
+    // A connection that breaks in the middle must leave no file that looks like a journal.
+    Result<std::filesystem::path> journal(Ordinal replica,
+                                          const std::filesystem::path& copy) const override {
+        const Scratch part(copy.string() + ".part-" + std::to_string(::getpid()));
+        const FileDescriptor out(create_private_file(part.path()));
+        if (out.get() < 0) return failed("create", errno, part.path());
+        const kubectl::Pod pod = cluster_.pod(replica);
+        QUORATE_TRY(cluster_.exec(pod, {"quorate", "journal", "export", kube::pod_journal_dir, "-"},
+                                  out.get()));
+        QUORATE_TRY(sync(part.path()));
+        if (const auto whole = journal::open_exported(part.path()); !whole)
+            return refused("the download is incomplete: " + whole.error().what + "; try again",
+                           pod.name);
+        QUORATE_TRY(move_durably(part.path(), copy));
+        return copy;
+    }
+
+    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
+        return cluster_.exec(cluster_.pod(replica),
+                             {"quorate", "log", "--last", std::to_string(lines)});
+    }
+
+  private:
+    const kubectl::Cluster& cluster_;
+};
+
+}  // namespace
+
+std::vector<Replica> KubectlRemote::replicas() const {
+    std::vector<Replica> all;
+    for (const kubectl::Pod& pod : cluster_.pods())
+        all.push_back({pod.ordinal, pod.name});
+    return all;
+}
+
+// Each question starts a kubectl for each pod.
+Span KubectlRemote::polling_pause(Span) const { return seconds(1); }
+
+Result<ClusterStatus> KubectlRemote::status() {
+    QUORATE_TRY(cluster_.refresh());
+    return whole_picture(cluster_).status;
+}
+
+Exit KubectlRemote::print_status(const OutputFormat& format) {
+    const kubectl::Picture seen = whole_picture(cluster_);
+    if (!printed(format, json_of(seen))) {
+        const auto width = format.name == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
         std::cout << render_replicas(seen, width, std::time(nullptr))
                   << render_verdict(seen, cluster_.spoken()) << std::flush;
     }
@@ -36,17 +128,12 @@ Exit KubectlRemote::print_status(const kubectl::CommonArguments& output) const {
                                                                         : Exit::unreachable;
 }
 
-std::string KubectlRemote::causes_outside() const {
-    return render_verdict(picture(), cluster_.spoken());
-}
-
 Result<std::string> KubectlRemote::relay(Ordinal agent, const char* option,
                                          const std::string& value) const {
-    const std::string replica = std::to_string(agent.value);
-    const auto pod = std::ranges::find(cluster_.pods(), agent, &kubectl::Pod::ordinal);
-    if (pod == cluster_.pods().end()) return unavailable("it has no pod", "replica " + replica);
-    return cluster_.exec(*pod, {"quorate", "relay", "--replica", replica, option, value}, -1,
-                         request_deadline);
+    return cluster_.exec(
+        cluster_.pod(agent),
+        {"quorate", "relay", "--replica", std::to_string(agent.value), option, value}, -1,
+        request_deadline);
 }
 
 Result<std::string> KubectlRemote::request(Ordinal agent, const std::string& operation) const {
@@ -57,12 +144,25 @@ Result<std::string> KubectlRemote::cancel(Ordinal agent, OperationId operation) 
     return relay(agent, "--cancel", std::to_string(operation.value));
 }
 
-// Each question starts a kubectl for each pod.
-Span KubectlRemote::polling_pause(Span) const { return seconds(1); }
+Result<std::string> KubectlRemote::recovery_plan(Ordinal agent) const {
+    return cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "plan", "--output", "json"});
+}
 
-bool KubectlRemote::has_stopped() const { return false; }
+Result<void> KubectlRemote::approve_recovery(Ordinal agent, const std::string& token) const {
+    QUORATE_TRY(
+        cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "apply", "--token", token}));
+    return {};
+}
 
-std::string KubectlRemote::name() const { return cluster_.name(); }
+// To find the leader would cost a call for each pod.
+Result<ServingMember> KubectlRemote::member(MemberChoice) {
+    if (!client_keys_) client_keys_.emplace(scratch_path(workplace_of(*this), "client"));
+    return forwarded_member(cluster_, client_keys_->path());
+}
+
+std::unique_ptr<Logs> KubectlRemote::logs() const {
+    return std::make_unique<KubectlLogs>(cluster_);
+}
 
 std::string KubectlRemote::reworded(const std::string& text) const {
     return in_kubectls_words(text, cluster_.spoken());
@@ -72,15 +172,34 @@ Exit KubectlRemote::print_failure(const Failure& failure) const {
     return kubectl::print_failure(failure, cluster_.spoken());
 }
 
-std::vector<kubectl::Pod> KubectlRemote::all_replicas() const { return cluster_.pods(); }
-
-Result<std::string> KubectlRemote::ask_one(const kubectl::Pod& replica,
-                                           const kubectl::Words& in_pod, const Here&) const {
-    return cluster_.exec(replica, in_pod);
-}
-
 std::string KubectlRemote::spell(const std::string& verb, const std::string& flags) const {
     return cluster_.command(verb) + flags;
 }
+
+void KubectlLocator::add_options(const Verb& verb) { kubectl::add_target(verb, arguments_); }
+
+void KubectlLocator::add_options_beside_paths(const Verb& verb) {
+    kubectl::add_target_by_flag(verb, arguments_);
+}
+
+void KubectlLocator::add_format(const Verb& verb, OutputFormat& format, Formats formats) const {
+    if (formats == Formats::of_status)
+        verb.add_option("-o,--output", format.name, "json, yaml or wide")
+            .one_of({"json", "wide", "yaml"});
+    else
+        verb.add_option("-o,--output", format.name, "json or yaml").one_of({"json", "yaml"});
+}
+
+FoundRemote KubectlLocator::find() const {
+    auto found = kubectl::Cluster::find(arguments_);
+    if (!found) return found.error();
+    return {std::make_unique<KubectlRemote>(std::move(*found))};
+}
+
+std::optional<Exit> KubectlLocator::run_at_store(std::vector<std::string> words) const {
+    return kubectl::run_at_store(arguments_, std::move(words));
+}
+
+std::unique_ptr<Locator> kubectl_locator() { return std::make_unique<KubectlLocator>(); }
 
 }  // namespace quorate::cli

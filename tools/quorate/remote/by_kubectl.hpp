@@ -1,8 +1,10 @@
-// The agents of a StatefulSet, reached by `kubectl exec` of the program in their pods.
+// The cluster of a StatefulSet, reached with the person's kubectl: its objects by `kubectl get`,
+// its agents and volumes by `kubectl exec` of `quorate` in the pods (pod.hpp).
 #pragma once
 
-#include "tools/quorate/kubernetes/picture.hpp"
-#include "tools/quorate/remote/remote.hpp"
+#include "adapters/base/scratch.hpp"
+#include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 
@@ -10,27 +12,50 @@ class KubectlRemote final : public Remote {
   public:
     explicit KubectlRemote(kubectl::Cluster found) : cluster_(std::move(found)) {}
 
-    const kubectl::Cluster* cluster() const override { return &cluster_; }
+    std::string name() const override { return cluster_.name(); }
+    std::vector<Replica> replicas() const override;
+    Span polling_pause(Span waited) const override;
     Result<ClusterStatus> status() override;
-    Exit print_status(const kubectl::CommonArguments& output) const override;
-    std::string causes_outside() const override;
+    Exit print_status(const OutputFormat& format) override;
     Result<std::string> request(Ordinal agent, const std::string& operation) const override;
     Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
-    Span polling_pause(Span waited) const override;
-    bool has_stopped() const override;
-    std::string name() const override;
+    Result<std::string> recovery_plan(Ordinal agent) const override;
+    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
+    Result<ServingMember> member(MemberChoice choice) override;
+    std::unique_ptr<Logs> logs() const override;
+    std::unique_ptr<Certificates> certificates() const override;
+    Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
     std::string reworded(const std::string& text) const override;
     Exit print_failure(const Failure& failure) const override;
 
   private:
-    std::vector<kubectl::Pod> all_replicas() const override;
-    Result<std::string> ask_one(const kubectl::Pod& replica, const kubectl::Words& in_pod,
-                                const Here& here) const override;
     std::string spell(const std::string& verb, const std::string& flags) const override;
-    kubectl::Picture picture() const;
     Result<std::string> relay(Ordinal agent, const char* option, const std::string& value) const;
 
     kubectl::Cluster cluster_;
+    std::optional<Scratch> client_keys_;  // of member()
 };
+
+// Names a cluster by its StatefulSet and the flags of kubectl.
+class KubectlLocator final : public Locator {
+  public:
+    // Whether the person has used any of these options.
+    bool is_given() const { return !arguments_.name.empty() || !arguments_.passed.empty(); }
+
+    void add_options(const Verb& verb) override;
+    void add_options_beside_paths(const Verb& verb) override;
+    void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override;
+    void rename_call_timeout(const char* option) override { arguments_.timeout_flag = option; }
+    void set_call_timeout(const char* duration) override { arguments_.timeout = duration; }
+    const char* watch_option() const override { return "--wait"; }
+    FoundRemote find() const override;
+    std::optional<Exit> run_at_store(std::vector<std::string> words) const override;
+
+  private:
+    kubectl::CommonArguments arguments_;
+};
+
+std::unique_ptr<Locator> kubectl_locator();
 
 }  // namespace quorate::cli

@@ -8,13 +8,11 @@
 #include <cerrno>
 #include <cstdlib>
 #include <future>
-#include <iostream>
-#include <set>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
@@ -113,34 +111,11 @@ void add_target_by_flag(const Verb& verb, CommonArguments& arguments) {
     add_target_as("--statefulset", verb, arguments);
 }
 
-void add_formats(const Verb& verb, CommonArguments& arguments, Formats formats) {
-    if (formats == Formats::machine_and_wide)
-        verb.add_option("-o,--output", arguments.output, "json, yaml or wide")
-            .one_of({"json", "wide", "yaml"});
-    else
-        verb.add_option("-o,--output", arguments.output, "json or yaml").one_of({"json", "yaml"});
-}
-
-bool printed(const CommonArguments& arguments, const Json& json) {
-    if (arguments.output == "json")
-        std::cout << json_lines(json) << std::endl;
-    else if (arguments.output == "yaml")
-        std::cout << as_yaml(json) << std::flush;
-    else
-        return false;
-    return true;
-}
-
 Exit print_failure(const Failure& failure, const Spoken& spoken) {
     const Exit exit = failure.kind == FailureKind::refused       ? Exit::refused
                       : failure.kind == FailureKind::unavailable ? Exit::unreachable
                                                                  : Exit::failed;
     return fail(exit, in_kubectls_words(text_of(failure), spoken));
-}
-
-std::string silence_of(const PodReply& reply, const Spoken& spoken) {
-    return reply.pod.name +
-           " does not answer: " + in_kubectls_words(reply.said.error().what, spoken);
 }
 
 // --- Finding it ----------------------------------------------------------------------------------
@@ -196,6 +171,12 @@ std::uint32_t Cluster::replicas() const {
     return statefulset_.value("/spec/replicas"_json_pointer, std::uint32_t{1});
 }
 
+Pod Cluster::pod(Ordinal replica) const {
+    const auto found = std::ranges::find(pods_, replica, &Pod::ordinal);
+    if (found != pods_.end()) return *found;
+    return {replica, name_ + "-" + std::to_string(replica.value), nullptr};
+}
+
 Result<std::vector<Pod>> Cluster::pods_now() const {
     auto listed = get({"pods", "--selector", selector_of(statefulset_)});
     if (!listed) return tl::unexpected(listed.error());
@@ -240,7 +221,7 @@ Result<Json> Cluster::statefulset_now() const {
 
 namespace {
 
-Result<std::string> said(Result<Ran> ran, const std::string& pod) {
+Result<std::string> output_of(Result<Ran> ran, const std::string& pod) {
     if (!ran) return tl::unexpected(ran.error());
     if (ran->status != 0) return tl::unexpected(failure_in(ran->err, pod));
     return std::move(ran->out);
@@ -287,8 +268,8 @@ Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
         return unavailable(trouble, pod.name);
     Words words = exec_words(pod, command, false);
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
-    return said(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
-                pod.name);
+    return output_of(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
+                     pod.name);
 }
 
 Failure Cluster::become(const Pod& pod, const Words& command) const {
@@ -316,8 +297,8 @@ Result<std::string> Cluster::send(const Pod& pod, const Words& command,
         return unavailable(trouble, pod.name);
     const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (in.get() < 0) return failed("open", errno, file);
-    return said(kubectl::run({.command = exec_command(pod, command), .in = in.get()}, deadline),
-                pod.name);
+    return output_of(
+        kubectl::run({.command = exec_command(pod, command), .in = in.get()}, deadline), pod.name);
 }
 
 Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t port) const {

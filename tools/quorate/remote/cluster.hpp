@@ -21,13 +21,12 @@ namespace quorate::cli::kubectl {
 using Json = nlohmann::json;
 using Words = std::vector<std::string>;
 
-// Arguments of every verb: the StatefulSet, how to reach it, and the output format.
+// Arguments of every verb: the StatefulSet, and how to reach it.
 struct CommonArguments {
     std::string name;     // of the StatefulSet; empty: the only one of the namespace
     std::string program;  // kubectl; empty: $KUBECTL, or the one in PATH
     std::string timeout = "20s";
     std::string timeout_flag = "--timeout";  // another name, if the verb needs this one
-    std::string output;
     std::vector<std::pair<std::string, std::string>> passed;  // flags that kubectl gets as they are
 };
 
@@ -35,11 +34,6 @@ struct CommonArguments {
 void add_target(const Verb& verb, CommonArguments& arguments);
 // The same with --statefulset NAME, for a verb with other names.
 void add_target_by_flag(const Verb& verb, CommonArguments& arguments);
-// -o json|yaml, and -o wide where there are more columns.
-enum class Formats { machine, machine_and_wide };
-void add_formats(const Verb& verb, CommonArguments& arguments, Formats formats);
-// Prints JSON or YAML when that was requested. False: the caller prints text for people.
-bool printed(const CommonArguments& arguments, const Json& json);
 
 struct Pod {
     Ordinal ordinal;
@@ -50,7 +44,7 @@ struct Pod {
 // The output of the program in one pod, or why there is none.
 struct PodReply {
     Pod pod;
-    Result<std::string> said;
+    Result<std::string> output;
 };
 
 class Cluster {
@@ -67,6 +61,7 @@ class Cluster {
     std::uint32_t replicas() const;
     // One for every replica that is desired or has a pod.
     const std::vector<Pod>& pods() const { return pods_; }
+    Pod pod(Ordinal replica) const;  // without an object if it is not among those
     const Spoken& spoken() const { return spoken_; }
     std::string command(const std::string& verb) const {
         return "kubectl quorate " + verb + " " + name_ + spoken_.flags;
@@ -112,9 +107,6 @@ class Cluster {
     Spoken spoken_;
     std::vector<Pod> pods_;
 };
-
-// The line to print for a replica that did not answer.
-std::string silence_of(const PodReply& reply, const Spoken& spoken);
 
 // Prints why a call failed and returns the exit code: there was no answer, or it was refused.
 Exit print_failure(const Failure& failure, const Spoken& spoken);

@@ -3,36 +3,168 @@
 #include <algorithm>
 #include <iostream>
 
+#include <nlohmann/json.hpp>
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
-#include "adapters/base/replica_name.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/process/log_file.hpp"
 #include "adapters/status/status_json.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/status_text.hpp"
+#include "tools/quorate/remote/logs.hpp"
+#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/pod.hpp"
 
 namespace quorate::cli {
+namespace {
 
-Result<ClusterStatus> LocalRemote::status() { return cluster_status(layout_); }
+constexpr Span approve_deadline = seconds(10);
+// A remote caller has a deadline of its own. With a short one here, a slow agent would look silent
+// to it.
+constexpr Span own_status_deadline = seconds(10);
 
-Exit LocalRemote::print_status(const kubectl::CommonArguments& output) const {
-    const ClusterStatus status = cluster_status(layout_);
-    const auto migration = unfinished_migration(layout_);
-    if (output.output == "json") {
-        nlohmann::json json = json_of(status);
-        json["migration"] = json_of(migration);
-        std::cout << json_lines(json) << std::endl;
-        return Exit::ok;
+// Prints the answers of the agents here as a list. kubectl quorate merges those of several pods.
+Exit print_own_status(const machine::Layout& layout) {
+    const std::vector<AgentStatus> answers = ask_status(layout, own_status_deadline);
+    if (answers.empty())
+        return fail(Exit::unreachable,
+                    layout.root().string() +
+                        ": no agent answers; the agents may be busy or still starting");
+    std::cout << statuses_text(answers) << std::endl;
+    return Exit::ok;
+}
+
+// Reading the files does not disturb an agent, and reaches back further than its memory.
+class LocalLogs final : public Logs {
+  public:
+    explicit LocalLogs(const LocalRemote& remote) : remote_(remote) {}
+
+    std::string title() const override { return remote_.layout().root().filename(); }
+
+    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
+        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
+        if (replicas.empty())
+            return refused("no replica has a journal yet", remote_.layout().root());
+        auto replies = ask_each<ReplicaDecisions>(
+            replicas, [&](Ordinal replica) { return decisions_of(replica, query); });
+        if (!any_answered(replies)) return tl::unexpected(replies.back().answer.error());
+        return replies;
     }
-    std::cout << render_status(status, Colour::none) << render(migration);
-    std::cout << std::flush;
+
+    Result<std::filesystem::path> journal(Ordinal replica,
+                                          const std::filesystem::path&) const override {
+        return remote_.journal_folder(replica);
+    }
+
+    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
+        const std::filesystem::path file = remote_.etcd_log_file(replica);
+        if (!present(file))
+            return refused(
+                "there is no log: etcd has not been started on this volume yet; quorate explain "
+                "shows why",
+                file);
+        const auto last = QUORATE_TRY(process::last_lines(file, lines));
+        std::string text;
+        for (const std::string& line : last)
+            text += line + '\n';
+        return text;
+    }
+
+  private:
+    Result<ReplicaDecisions> decisions_of(Ordinal replica, const DecisionQuery& query) const {
+        auto found = QUORATE_TRY(read_decisions(remote_.journal_folder(replica), replica, query));
+        // Replica 0 gets the data of a migration.
+        if (replica == Ordinal{0} && !query.event)
+            for (api::Explained& step : migration_decisions(migration_files(remote_.layout())))
+                found.push_back({replica, std::move(step)});
+        return found;
+    }
+
+    const LocalRemote& remote_;
+};
+
+class DirectoryLocator final : public Locator {
+  public:
+    void add_options(const Verb& verb) override {
+        verb.add_option("--dir", dir_, "directory of the cluster").show_default();
+    }
+    void add_options_beside_paths(const Verb& verb) override {
+        verb.add_option("--dir", dir_,
+                        "directory of a cluster that remembers the credentials of this store")
+            .show_default();
+    }
+    void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override {
+        if (formats == Formats::of_status)
+            verb.add_flag(
+                "--own", format.own_status,
+                "print each local agent's own status as JSON, without querying other agents");
+        format.name = "text";
+        add_output(verb, format.name);
+    }
+    const char* watch_option() const override { return "--timeout"; }
+
+    FoundRemote find() const override {
+        if (auto home = must_be_home(home_at(dir_)); !home) return fail(Exit::usage, home.error());
+        return {local_remote(dir_)};
+    }
+    std::optional<Exit> run_at_store(std::vector<std::string> words) const override {
+        use_remembered_variables(home_at(dir_), words.at(1));
+        return std::nullopt;
+    }
+
+  private:
+    std::string dir_ = default_dir();
+};
+
+}  // namespace
+
+Result<ReplicaDecisions> read_decisions(const std::filesystem::path& journal, Ordinal replica,
+                                        const DecisionQuery& query) {
+    const auto source = QUORATE_TRY(open_source(journal));
+    const Ordinal owner = replica_of(*source).value_or(replica);
+    if (query.event) {
+        api::Explained decision = QUORATE_TRY(decision_at(*source, EventSeq{*query.event}));
+        return ReplicaDecisions{{owner, std::move(decision)}};
+    }
+    auto last = QUORATE_TRY(last_decisions(*source, query.count(), query.which()));
+    ReplicaDecisions found;
+    for (api::Explained& decision : last)
+        found.push_back({owner, std::move(decision)});
+    return found;
+}
+
+Result<void> LocalRemote::check_running() const {
+    QUORATE_TRY(must_run(layout_));
+    return {};
+}
+
+// A short wait must not end a whole period late.
+Span LocalRemote::polling_pause(Span waited) const {
+    return std::clamp(Span{waited.us / 50}, milliseconds(20), milliseconds(200));
+}
+
+Exit LocalRemote::print_status(const OutputFormat& format) {
+    if (format.own_status) return print_own_status(layout_);
+    const auto seen = status();
+    if (!seen) return print_failure(seen.error());
+    const auto migration = unfinished_migration(layout_);
+    nlohmann::json json = json_of(*seen);
+    json.emplace("migration", json_of(migration));
+    if (printed(format, json)) return Exit::ok;
+    std::cout << render_status(*seen, Colour::none) << render(migration) << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = machine::read_desired(layout_.desired()); !desired)
         warn(text_of(desired.error()));
     return Exit::ok;
 }
 
-std::string LocalRemote::causes_outside() const { return {}; }
+std::string LocalRemote::command_to_cancel_migration() const {
+    const auto migration = unfinished_migration(layout_);
+    return migration ? migration->go_back : "";
+}
 
 Result<std::string> LocalRemote::request(Ordinal agent, const std::string& operation) const {
     return api::Client(layout_.socket(agent)).request_operation(operation, request_deadline);
@@ -42,16 +174,16 @@ Result<std::string> LocalRemote::cancel(Ordinal agent, OperationId operation) co
     return api::Client(layout_.socket(agent)).cancel_operation(operation, request_deadline);
 }
 
-// A short wait must not end a whole period late.
-Span LocalRemote::polling_pause(Span waited) const {
-    return std::clamp(Span{waited.us / 50}, milliseconds(20), milliseconds(200));
+Result<std::string> LocalRemote::recovery_plan(Ordinal agent) const {
+    return api::Client(layout_.socket(agent)).recover_plan(ask_deadline);
 }
 
-bool LocalRemote::has_stopped() const { return !running_up(layout_); }
-
-std::string LocalRemote::name() const {
-    return is_pod(layout_) ? "this pod" : layout_.root().string();
+Result<void> LocalRemote::approve_recovery(Ordinal agent, const std::string& token) const {
+    QUORATE_TRY(api::Client(layout_.socket(agent)).approve_recovery(token, approve_deadline));
+    return {};
 }
+
+std::unique_ptr<Logs> LocalRemote::logs() const { return std::make_unique<LocalLogs>(*this); }
 
 std::string LocalRemote::reworded(const std::string& text) const { return text; }
 
@@ -59,25 +191,21 @@ Exit LocalRemote::print_failure(const Failure& failure) const {
     return fail(failure.kind == FailureKind::refused ? Exit::refused : Exit::unreachable, failure);
 }
 
-// In a pod only its own replica is at hand.
-std::vector<kubectl::Pod> LocalRemote::all_replicas() const {
-    const std::string pod = read_file(layout_.pod()).value_or(std::nullopt).value_or("");
-    const auto own = parse_replica_name(pod.substr(0, pod.find('\n')));
-    std::vector<kubectl::Pod> found;
-    for (Ordinal i{0}; i.value < limits::replicas_max; ++i.value)
-        if (own ? own->ordinal == i : present(layout_.replica(i)) || present(layout_.socket(i)))
-            found.push_back({i, "replica " + std::to_string(i.value), nullptr});
-    return found;
-}
-
-Result<std::string> LocalRemote::ask_one(const kubectl::Pod& replica, const kubectl::Words&,
-                                         const Here& here) const {
-    return here(layout_, replica.ordinal);
+Exit LocalRemote::print_file_failure(const Failure& failure) const {
+    return fail(Exit::failed, failure);
 }
 
 std::string LocalRemote::spell(const std::string& verb, const std::string& flags) const {
     const bool is_default = layout_.root() == home_at(default_dir()).root();
     return "quorate " + verb + flags + (is_default ? "" : in_dir(layout_));
 }
+
+std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
+    const machine::Layout layout = home_at(dir);
+    if (is_pod(layout)) return std::make_unique<PodRemote>(layout);
+    return std::make_unique<MachineRemote>(layout);
+}
+
+std::unique_ptr<Locator> directory_locator() { return std::make_unique<DirectoryLocator>(); }
 
 }  // namespace quorate::cli

@@ -1,33 +1,48 @@
-// The agents of a cluster's directory, or the agent of this pod, reached over their sockets.
+// A cluster whose agents have their sockets, and whose replicas have their files, beside this
+// process: a directory of `quorate up` (machine.hpp), or the replica of this pod (pod.hpp).
 #pragma once
 
-#include "tools/quorate/remote/remote.hpp"
+#include "adapters/status/agent_status.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 
-class LocalRemote final : public Remote {
+class LocalRemote : public Remote {
   public:
     explicit LocalRemote(machine::Layout layout) : layout_(std::move(layout)) {}
 
-    const machine::Layout* home() const override { return &layout_; }
-    Result<ClusterStatus> status() override;
-    Exit print_status(const kubectl::CommonArguments& output) const override;
-    std::string causes_outside() const override;
-    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
-    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
-    Span polling_pause(Span waited) const override;
-    bool has_stopped() const override;
-    std::string name() const override;
-    std::string reworded(const std::string& text) const override;
-    Exit print_failure(const Failure& failure) const override;
+    const machine::Layout& layout() const { return layout_; }
+    virtual std::filesystem::path journal_folder(Ordinal replica) const = 0;
+    virtual std::filesystem::path etcd_log_file(Ordinal replica) const = 0;
+    // " --dir D", or nothing where there is only one directory.
+    virtual std::string dir_option() const = 0;
+    // Deletes these folders of set-aside data, and returns the others, newest first.
+    virtual Result<std::vector<agent::KeptFolder>> purge_set_aside(
+        Ordinal replica, const std::vector<std::filesystem::path>& folders) const = 0;
+
+    Result<void> check_running() const final;
+    Span polling_pause(Span waited) const final;
+    Exit print_status(const OutputFormat& format) final;
+    std::string command_to_cancel_migration() const final;
+    Result<std::string> request(Ordinal agent, const std::string& operation) const final;
+    Result<std::string> cancel(Ordinal agent, OperationId operation) const final;
+    Result<std::string> recovery_plan(Ordinal agent) const final;
+    Result<void> approve_recovery(Ordinal agent, const std::string& token) const final;
+    std::unique_ptr<Logs> logs() const final;
+    std::string reworded(const std::string& text) const final;
+    Exit print_failure(const Failure& failure) const final;
+    Exit print_file_failure(const Failure& failure) const final;
 
   private:
-    std::vector<kubectl::Pod> all_replicas() const override;
-    Result<std::string> ask_one(const kubectl::Pod& replica, const kubectl::Words& in_pod,
-                                const Here& here) const override;
-    std::string spell(const std::string& verb, const std::string& flags) const override;
+    std::string spell(const std::string& verb, const std::string& flags) const final;
 
     machine::Layout layout_;
 };
+
+// The Remote of this directory, which need not exist.
+std::unique_ptr<LocalRemote> local_remote(const std::string& dir);
+
+// Names a cluster by --dir.
+std::unique_ptr<Locator> directory_locator();
 
 }  // namespace quorate::cli

@@ -7,22 +7,19 @@
 #include "adapters/machine/layout.hpp"
 #include "adapters/status/merge.hpp"
 #include "core/rules/backup/losses.hpp"
+#include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
-
-using backup::ServingMember;
 
 // Whose backups these are, by the files of a directory where no member serves; without a lineage if
 // it is new.
 BackupOwner former_owner(const machine::Layout& layout);
 
-// `status`: of the cluster; it is fetched again for up to 10 s if a stalled disk is all that keeps
-// a member from being ready. Refused: no member serves.
-// The first one that is ready.
-Result<ServingMember> serving_member(const machine::Layout& layout,
-                                     const agent::ClusterStatus& status);
-// The leader, for one that writes much; a follower while there is none.
-Result<ServingMember> leading_member(const machine::Layout& layout,
-                                     const agent::ClusterStatus& status);
+// Remote::member() where the members' addresses can be reached. Waits for up to 10 s if a stalled
+// disk is all that keeps a member from being ready. `keys`: the folder with client.crt. `cluster`:
+// its name in backups; nullopt: the one that its agents report.
+Result<ServingMember> ready_member(Remote& target, MemberChoice choice,
+                                   const std::filesystem::path& keys,
+                                   const std::optional<std::string>& cluster);
 
 }  // namespace quorate::cli

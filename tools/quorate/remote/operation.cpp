@@ -172,6 +172,13 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
     return exit;
 }
 
+Exit refuse_beside(const Remote& target, const Operation& running) {
+    return fail(Exit::refused, "another operation is under way: " + running.title +
+                                   "; nothing was changed. Follow it with " +
+                                   target.command("wait", " --for steady") +
+                                   ", or cancel it with " + target.command("abort"));
+}
+
 Result<std::optional<Operation>> last_operation(Remote& target) {
     const ClusterStatus status = QUORATE_TRY(target.status());
     if (status.operation) return std::optional(status.operation->operation);

@@ -32,6 +32,9 @@ Result<void> request_operation(Remote& target, const Operation& request);
 // ends only the watching. `timeout` begins anew with each step, such as each restarted replica.
 Exit watch_operation(Remote& target, OperationId id, Span timeout);
 
+// Prints that this operation must end first.
+Exit refuse_beside(const Remote& target, const Operation& running);
+
 // The operation of the record, also an ended one. nullopt: there has never been one.
 Result<std::optional<Operation>> last_operation(Remote& target);
 

@@ -1,106 +1,134 @@
-// How a command reaches the agents of a cluster: over their sockets for `quorate` (local.hpp),
-// through kubectl for `kubectl quorate` (by_kubectl.hpp). A verb that is written against a Remote
-// works in both programs.
+// A cluster as a command sees it, wherever it runs: on this machine (machine.hpp), around this pod
+// (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
+// all of them. What only some verbs need is in parts of its own: logs.hpp, certificates.hpp and
+// restores.hpp.
 //
 //     const auto target = find_remote(arguments, Needs::agents);
 //     if (!target) return target.error();
 //     const auto status = target->status();
 #pragma once
 
-#include <functional>
+#include <filesystem>
+#include <future>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
-#include "tools/quorate/home.hpp"
+#include "adapters/base/result.hpp"
+#include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/cluster.hpp"
-#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::backup {
+struct ServingMember;
+}
 
 namespace quorate::cli {
 
-struct TargetArguments : kubectl::CommonArguments {
-    Reach reach = Reach::locally;
-    std::string dir = default_dir();
-    std::optional<std::uint32_t> replica;  // Remote::ask skips the others
+class CaStore;
+class Certificates;
+class Logs;
+class Restores;
+using backup::ServingMember;
 
-    void add_cluster(const Verb& verb, Reach how);  // --dir, or NAME and the flags of kubectl
-    void add_replica(const Verb& verb, const std::string& help);
-    // After add_cluster: the formats depend on the program.
-    void add_format(const Verb& verb, kubectl::Formats formats = kubectl::Formats::machine);
+struct Replica {
+    Ordinal ordinal;
+    std::string name;  // for people: "replica 1", or the name of its pod
 };
 
-// Locally its `pod` has only an ordinal and a name.
-using Reply = kubectl::PodReply;
+enum class MemberChoice {
+    any,
+    leader,  // for a caller that writes much; a follower while the leader is not known
+};
+
+struct OutputFormat {
+    std::string name;         // "json", "yaml", "wide"; "text" or empty: for people
+    bool own_status = false;  // status --own
+};
 
 class Remote {
   public:
     virtual ~Remote() = default;
 
-    // For the few steps that need a person's own rights. Exactly one of these is not null.
-    virtual const machine::Layout* home() const { return nullptr; }
-    virtual const kubectl::Cluster* cluster() const { return nullptr; }
+    virtual std::string name() const = 0;
+    // Those that can be reached from here.
+    virtual std::vector<Replica> replicas() const = 0;
+    virtual bool reaches_all_replicas() const { return true; }
+    // Unavailable: nothing starts the agents any more, so it is useless to wait for them.
+    virtual Result<void> check_running() const { return {}; }
+    // Refused: files that this user writes would lock the cluster's owner out.
+    virtual Result<void> check_owner() const { return {}; }
+    // How long to pause between two questions, after having waited for this long.
+    virtual Span polling_pause(Span waited) const = 0;
+    // A folder of the cluster on this machine with room for a database. nullopt: it has none.
+    virtual std::optional<std::filesystem::path> own_folder() const { return std::nullopt; }
 
     // As it is now, also of replicas that were created since the cluster was found.
     virtual Result<ClusterStatus> status() = 0;
-    // All of `status`, in the format that `output` names. Returns its exit code.
-    virtual Exit print_status(const kubectl::CommonArguments& output) const = 0;
-    // What `explain` prints after the decisions, about causes that no journal has. May be empty.
-    virtual std::string causes_outside() const = 0;
+    // Prints all of `quorate status`, and returns its exit code.
+    virtual Exit print_status(const OutputFormat& format) = 0;
+    // The command that cancels an unfinished migration. Empty: there is none.
+    virtual std::string command_to_cancel_migration() const { return {}; }
 
     // Hands a request (adapters/status/status_json.hpp) or a cancellation to one agent. Returns its
     // refusal; empty: the record has it.
     virtual Result<std::string> request(Ordinal agent, const std::string& operation) const = 0;
     virtual Result<std::string> cancel(Ordinal agent, OperationId operation) const = 0;
+    // The agent's plan for a rebuild, as agent::offer_in() reads it. Refused: it has none.
+    virtual Result<std::string> recovery_plan(Ordinal agent) const = 0;
+    virtual Result<void> approve_recovery(Ordinal agent, const std::string& token) const = 0;
 
-    // Those that can be reached from here, or only the one that select() has named.
-    std::vector<kubectl::Pod> replicas() const;
-    void select(std::optional<std::uint32_t> replica) { selected_ = replica; }
-    // Asks these replicas in parallel: locally by calling `here`, through kubectl by running
-    // `in_pod`, a command of quorate that prints the same.
-    using Here = std::function<Result<std::string>(const machine::Layout&, Ordinal)>;
-    std::vector<Reply> ask(const kubectl::Words& in_pod, const Here& here) const;
+    // A client of a member that serves. It must not outlive this object. Refused: none serves.
+    virtual Result<ServingMember> member(MemberChoice choice) = 0;
 
-    // How long to pause between two questions, after having waited for this long.
-    virtual Span polling_pause(Span waited) const = 0;
-    // Nothing starts the agents any more, so it is useless to wait for them.
-    virtual bool has_stopped() const = 0;
+    // These must not outlive this object either. Refused: this user may not change the cluster, or
+    // not from here; the message names where to run `verb` instead.
+    virtual std::unique_ptr<Logs> logs() const = 0;
+    virtual std::unique_ptr<Certificates> certificates() const = 0;
+    virtual Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) = 0;
+    virtual Result<std::unique_ptr<Restores>> restores(const std::string& verb) const = 0;
 
-    virtual std::string name() const = 0;
     // A command for this cluster that works as it is printed. `flags` begins with a space.
     std::string command(const std::string& verb, const std::string& flags = "") const {
         return spell(verb, flags);
     }
     // A text of an agent, with the commands of the program that the person uses.
     virtual std::string reworded(const std::string& text) const = 0;
+    // Both return the exit code. The second is for work on a replica's files, which needs no agent.
     virtual Exit print_failure(const Failure& failure) const = 0;
+    virtual Exit print_file_failure(const Failure& failure) const { return print_failure(failure); }
 
   private:
-    virtual std::vector<kubectl::Pod> all_replicas() const = 0;
-    virtual Result<std::string> ask_one(const kubectl::Pod& replica, const kubectl::Words& in_pod,
-                                        const Here& here) const = 0;
     virtual std::string spell(const std::string& verb, const std::string& flags) const = 0;
-
-    std::optional<std::uint32_t> selected_;
 };
 
-// A Remote, or the exit code after its error was printed.
-class FoundRemote {
-  public:
-    FoundRemote(std::unique_ptr<Remote> remote) : remote_(std::move(remote)) {}
-    FoundRemote(Exit error) : error_(error) {}
+// For copies of a database: the cluster's own folder, or else $TMPDIR, which is often small.
+std::filesystem::path workplace_of(const Remote& target);
 
-    explicit operator bool() const { return remote_ != nullptr; }
-    Remote& operator*() const { return *remote_; }
-    Remote* operator->() const { return remote_.get(); }
-    Exit error() const { return error_; }
-
-  private:
-    std::unique_ptr<Remote> remote_;
-    Exit error_ = Exit::ok;
+template <class Answer>
+struct Reply {
+    Replica replica;
+    Result<Answer> answer;
 };
 
-enum class Needs { files, agents };
-FoundRemote find_remote(const TargetArguments& arguments, Needs needs);
+// Asks in parallel, so that replicas that hang delay this by one deadline, not by one each.
+template <class Answer, class Question>
+std::vector<Reply<Answer>> ask_each(const std::vector<Replica>& replicas,
+                                    const Question& question) {
+    std::vector<std::future<Result<Answer>>> asked;
+    for (const Replica& replica : replicas)
+        asked.push_back(std::async(std::launch::async, question, replica.ordinal));
+    std::vector<Reply<Answer>> replies;
+    for (std::size_t i = 0; i < replicas.size(); ++i)
+        replies.push_back({replicas[i], asked[i].get()});
+    return replies;
+}
 
-bool any_answered(const std::vector<Reply>& replies);
+template <class Answer>
+bool any_answered(const std::vector<Reply<Answer>>& replies) {
+    for (const Reply<Answer>& reply : replies)
+        if (reply.answer) return true;
+    return false;
+}
 
 }  // namespace quorate::cli

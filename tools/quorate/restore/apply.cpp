@@ -10,7 +10,7 @@
 #include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/remote/upload.hpp"
+#include "tools/quorate/remote/restores.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -69,11 +69,12 @@ bool is_fault_of_volume(const Failure& failure) {
 }
 
 // Returns the first replica that could take it.
-Result<Ordinal> upload_to_seed(const Remote& target, const std::vector<SeedCandidate>& candidates,
-                               OperationId id, const RestorePlan& plan) {
+Result<Ordinal> upload_to_seed(const Restores& restores,
+                               const std::vector<SeedCandidate>& candidates, OperationId id,
+                               const RestorePlan& plan) {
     for (const SeedCandidate& one : candidates) {
         std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
-        const auto sent = upload_source(target, one.place, id, plan);
+        const auto sent = restores.upload(one.place, id, plan);
         if (sent) return one.place.seed;
         if (!is_fault_of_volume(sent.error()) || &one == &candidates.back())
             return tl::unexpected(sent.error());
@@ -112,7 +113,8 @@ std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Sp
     return watch_operation(target, last->id, timeout);
 }
 
-Exit apply_restore(Remote& target, const RestorePlan& planned, Span timeout) {
+Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
+                   Span timeout) {
     const auto candidates = await_seed_candidates(target);
     if (!candidates) return target.print_failure(candidates.error());
     RestorePlan plan = planned;
@@ -122,7 +124,7 @@ Exit apply_restore(Remote& target, const RestorePlan& planned, Span timeout) {
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
     const OperationId id = new_operation_id();
-    const auto seed = upload_to_seed(target, *candidates, id, plan);
+    const auto seed = upload_to_seed(restores, *candidates, id, plan);
     if (!seed) return unusable(seed.error());
     // The same command may have been typed in another terminal during the upload.
     if (const auto exit = watch_or_refuse(target, plan.token, timeout)) return *exit;

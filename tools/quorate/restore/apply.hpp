@@ -21,6 +21,6 @@ Result<bool> has_quorum(Remote& target);
 std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Span timeout);
 
 // The caller has checked the plan's token. `timeout` ends only the watching.
-Exit apply_restore(Remote& target, const RestorePlan& plan, Span timeout);
+Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& plan, Span timeout);
 
 }  // namespace quorate::cli

@@ -7,14 +7,12 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
-#include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -173,26 +171,6 @@ fs::path selection_file(const machine::Layout& layout) {
     return layout.cluster() / "restore-selection.json";
 }
 
-Result<void> write_selection(const machine::Layout& layout,
-                             const PartialRestoreArguments& arguments) {
-    const nlohmann::json json = {
-        {selection_option(arguments.selection->kind), arguments.selection->name},
-        {"--overwrite", arguments.overwrite}};
-    return replace_file(selection_file(layout), json_lines(json) + "\n");
-}
-
-Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
-    const auto text = read_file(selection_file(layout));
-    if (!text) return tl::unexpected(text.error());
-    nlohmann::json json = json_in(text->value_or(""));
-    for (const KeySelection::Kind kind : selection_kinds)
-        if (json.is_object() && json[selection_option(kind)].is_string())
-            return PartialRestoreArguments{
-                KeySelection{kind, json[selection_option(kind)].get<std::string>()},
-                json["--overwrite"] == true};
-    return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
-}
-
 }  // namespace
 
 void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments) {
@@ -335,42 +313,28 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
             {"token", plan.token.empty() ? json() : json(plan.token)}};
 }
 
-Exit plan_partial_restore_in(const machine::Layout& layout,
-                             const PartialRestoreArguments& arguments, const Source& source,
-                             const ServingMember& member, bool as_json) {
-    const Scratch scratch(scratch_path(layout.root(), "plan"));
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
-    auto preview = preview_partial_restore(arguments, source, member, scratch.path());
-    if (!preview) return preview.error();
-    RestorePlan& plan = preview->plan;
-    // `apply` may run in another directory.
-    for (std::string* path : {&plan.source.place, &plan.source.private_key})
-        if (!path->empty() && present(*path)) *path = fs::absolute(*path);
-    if (!plan.token.empty()) {
-        auto written = write_selection(layout, arguments);
-        if (written) written = write_restore_plan(layout, plan);
-        if (!written) return fail(Exit::failed, written.error());
-    }
-    const std::string apply = "quorate restore apply --token " + plan.token + in_dir(layout);
-    std::cout << (as_json ? json_lines(json_of(*preview)) + "\n" : render(*preview, apply))
-              << std::flush;
-    return Exit::ok;
-}
-
 bool is_partial_restore(const RestorePlan& plan) {
     return revision_in_token(plan.token) != Revision{};
 }
 
-Exit apply_partial_restore_in(const machine::Layout& layout, const RestorePlan& plan) {
-    const auto arguments = read_selection(layout);
-    if (!arguments) return fail(Exit::usage, arguments.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto member = leading_member(layout, cluster_status(layout));
-    if (!member) return fail(Exit::refused, member.error());
-    const Scratch scratch(scratch_path(layout.root(), "apply"));
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
-    // The plan stays, so that the command can be repeated however far it came.
-    return apply_partial_restore(*arguments, plan.source, plan.token, *member, scratch.path());
+Result<void> write_selection(const machine::Layout& layout,
+                             const PartialRestoreArguments& arguments) {
+    const nlohmann::json json = {
+        {selection_option(arguments.selection->kind), arguments.selection->name},
+        {"--overwrite", arguments.overwrite}};
+    return replace_file(selection_file(layout), json_lines(json) + "\n");
+}
+
+Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
+    const auto text = read_file(selection_file(layout));
+    if (!text) return tl::unexpected(text.error());
+    nlohmann::json json = json_in(text->value_or(""));
+    for (const KeySelection::Kind kind : selection_kinds)
+        if (json.is_object() && json[selection_option(kind)].is_string())
+            return PartialRestoreArguments{
+                KeySelection{kind, json[selection_option(kind)].get<std::string>()},
+                json["--overwrite"] == true};
+    return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
 }
 
 }  // namespace quorate::cli

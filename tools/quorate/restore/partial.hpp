@@ -1,5 +1,4 @@
-// A partial restore: some keys return into the running cluster, and nothing stops. This is the part
-// of `restore plan` and `restore apply` that a machine and Kubernetes share.
+// A partial restore: some keys return into the running cluster, and nothing stops.
 #pragma once
 
 #include <filesystem>
@@ -54,11 +53,10 @@ Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Sourc
 std::string render(const PartialRestorePreview& preview, const std::string& apply);
 nlohmann::json json_of(const PartialRestorePreview& preview);
 
-// On a machine, where `apply` is given only the token: the plan is kept in the cluster's directory.
-Exit plan_partial_restore_in(const machine::Layout& layout,
-                             const PartialRestoreArguments& arguments, const Source& source,
-                             const ServingMember& member, bool as_json);
 bool is_partial_restore(const RestorePlan& plan);
-Exit apply_partial_restore_in(const machine::Layout& layout, const RestorePlan& plan);
+// The rest of a plan that is kept in the cluster's directory (plan.hpp).
+Result<void> write_selection(const machine::Layout& layout,
+                             const PartialRestoreArguments& arguments);
+Result<PartialRestoreArguments> read_selection(const machine::Layout& layout);
 
 }  // namespace quorate::cli

@@ -6,21 +6,12 @@
 // the agents report the state, and the same command continues.
 #pragma once
 
-#include <filesystem>
-#include <string>
-
 #include "adapters/pki/ca_rotation.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 
 // Prints each step and every failure. `timeout` is that of watch_operation().
-Exit rotate_ca(Remote& target, pki::CaRollout step, Span timeout);
-
-// Reissues the certificates of every pod with the newest CA.
-Result<void> renew_in_pods(const kubectl::Cluster& cluster);
-
-// Lines for people: what clients must take from this directory between the two steps.
-std::string files_for_clients(const std::filesystem::path& pki);
+Exit rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
 
 }  // namespace quorate::cli

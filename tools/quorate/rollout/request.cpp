@@ -6,6 +6,7 @@
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/addresses.hpp"
 #include "core/base/limits.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/operation.hpp"
 
 namespace quorate::cli {
@@ -25,14 +26,12 @@ bool has_same_change(const machine::Layout& layout, const Operation& running,
 
 }  // namespace
 
-Exit roll_out(Remote& target, const RolloutRequest& request, Span timeout) {
+Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout) {
     Operation operation;
     operation.id = request.id;
     operation.title = request.title;
     operation.what = Rollout{request.change.only};
-    if (!target.home()) return run_operation(target, operation, timeout);
-
-    const machine::Layout& layout = *target.home();
+    const machine::Layout& layout = target.layout();
     const auto running = unfinished_rollout(layout);
     if (running && running->stage != OperationStage::reverting) {
         if (!has_same_change(layout, *running, request.change))
@@ -53,13 +52,6 @@ Exit roll_out(Remote& target, const RolloutRequest& request, Span timeout) {
     if (exit == Exit::refused && unfinished_rollout(layout).value_or(Operation()).id != request.id)
         discard_generation(layout, request.id);
     return exit;
-}
-
-Exit refuse_beside(const Remote& target, const Operation& running) {
-    return fail(Exit::refused, "another operation is under way: " + running.title +
-                                   "; nothing was changed. Follow it with " +
-                                   target.command("wait", " --for steady") +
-                                   ", or cancel it with " + target.command("abort"));
 }
 
 bool runs_no_replica(const machine::Layout& layout) {

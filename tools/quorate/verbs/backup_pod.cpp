@@ -13,7 +13,7 @@
 #include "adapters/seed/restore_source.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/pod.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -26,7 +26,7 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
                          const agent::BackupSettings& settings) {
     const auto begin = pod::begin_variables(config);
     if (begin && begin->contains("QUORATE_BEGIN_EMPTY")) return {};
-    const ClusterStatus status = cluster_status(layout);
+    const ClusterStatus status = PodRemote(layout).status().value_or(ClusterStatus());
     if (!status.lineage) return unavailable("no agent answers the backup's pod", "port 2381");
     if (status.epoch > Epoch{1}) return {};  // it was restored or rebuilt
     const auto opened = store::open_store(settings.store);

@@ -1,4 +1,3 @@
-#include "tools/quorate/verbs/follow.hpp"
 
 #include <unistd.h>
 
@@ -24,11 +23,12 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/verbs/snapshot.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -103,20 +103,20 @@ class MetricsPage {
 
 Result<machine::FileLock> lock_spool(const std::filesystem::path& directory) {
     if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
-    auto lock = machine::FileLock::attempt(directory);
+    Result<machine::FileLock> lock = unavailable("is not locked yet", directory);
     // After a change of the leader the program before this one still writes its last changes.
-    for (unsigned i = 0; !lock && i <= last_write_seconds; ++i) {
-        std::this_thread::sleep_for(std::chrono::seconds(1));  // a lock sends no event
+    Polling(seconds(last_write_seconds + 1), seconds(1)).until([&] {
         lock = machine::FileLock::attempt(directory);
-    }
+        return lock.has_value();
+    });
     return lock;
 }
 
 // $TMPDIR is often small, or in memory, and so is the directory of an agent in a pod.
-fs::path workplace_of(const FollowArguments& arguments, const machine::Layout& layout) {
+fs::path workplace_of_backup(const FollowArguments& arguments, const Remote& target) {
     std::error_code error;  // then the first use names the place
     if (!arguments.workplace.empty()) return fs::absolute(arguments.workplace, error);
-    if (arguments.endpoint.empty() && !is_pod(layout)) return layout.root();
+    if (arguments.endpoint.empty() && target.own_folder()) return *target.own_folder();
     if (arguments.endpoint.empty() && !arguments.spool.empty()) return arguments.spool;
     return fs::temp_directory_path(error);
 }
@@ -136,11 +136,11 @@ Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
-    const machine::Layout layout = home_at(arguments.dir);
-    const bool is_on_machine = arguments.endpoint.empty() && !is_pod(layout);
+    const auto target = local_remote(arguments.dir);
+    const bool has_cluster = arguments.endpoint.empty();
     backup::FollowReport report(
         {[](const std::string& line) { std::cout << line << std::endl; }, warn, arguments.report,
-         arguments.store, encrypts, is_on_machine ? in_dir(layout) : ""},
+         arguments.store, encrypts, has_cluster ? target->dir_option() : ""},
         metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
@@ -162,9 +162,9 @@ Exit follow(const FollowArguments& arguments) {
         return refuse(text_of(opened.error()));
     report.refuse("");
 
-    if (is_on_machine)
-        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const fs::path workplace = workplace_of(arguments, layout);
+    if (has_cluster)
+        if (auto runs = target->check_running(); !runs) return not_running(runs.error());
+    const fs::path workplace = workplace_of_backup(arguments, *target);
     if (!present(workplace))
         if (auto made = make_directory(workplace); !made) return refuse(text_of(made.error()));
     use_zone(*schedule);
@@ -187,8 +187,8 @@ Exit follow(const FollowArguments& arguments) {
 
     const Scratch keys(scratch_path(workplace, "follow"));
     const auto find_member = [&] {
-        return arguments.endpoint.empty() ? serving_member(layout, cluster_status(layout))
-                                          : member_without_loss(arguments, keys.path());
+        return has_cluster ? target->member(MemberChoice::any)
+                           : member_without_loss(arguments, keys.path());
     };
     if (!arguments.endpoint.empty())
         if (const auto member = find_member(); !member && lacks_consent(member.error())) {

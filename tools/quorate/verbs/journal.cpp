@@ -1,27 +1,24 @@
 // quorate journal: lists the records of a journal, exports them to one file, or checks them.
-// Through kubectl it fetches the exports of the pods.
-#include "tools/quorate/verbs/journal.hpp"
-
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
+// It can also download the journals of a cluster.
 #include <iostream>
 
-#include "adapters/base/file_writer.hpp"
-#include "adapters/base/files.hpp"
-#include "adapters/base/scratch.hpp"
 #include "adapters/journal/export.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/remote/logs.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
-struct JournalArguments : TargetArguments {
-    std::string fetch_to = ".";
+struct DownloadArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
+    std::string directory = ".";
+};
+
+struct JournalArguments {
     std::string path;
     std::string file = "quorate-journal.bin";
     std::uint64_t from = 0;
@@ -33,7 +30,7 @@ std::string extent_of(const journal::Source& source) {
            std::to_string(source.last().value);
 }
 
-Exit list(const JournalArguments& arguments) {
+Exit list_records(const JournalArguments& arguments) {
     const auto source = open_source(arguments.path);
     if (!source) return fail(Exit::journal, source.error());
     const Ordinal replica = replica_of(**source).value_or(Ordinal{});
@@ -62,7 +59,7 @@ Exit export_to(const JournalArguments& arguments) {
 }
 
 // Checks checksums, order and chain. `quorate replay` also checks the decisions.
-Exit verify(const JournalArguments& arguments) {
+Exit verify_records(const JournalArguments& arguments) {
     const auto source = open_source(arguments.path);
     if (!source) return fail(Exit::journal, source.error());
     if (auto read = for_each_record(**source, (*source)->first(), [](const auto&) {}); !read)
@@ -71,81 +68,78 @@ Exit verify(const JournalArguments& arguments) {
     return Exit::ok;
 }
 
-Exit fetch_journals(const JournalArguments& arguments) {
-    const std::filesystem::path directory = arguments.fetch_to;
+// Returns a line that says what the file holds.
+Result<std::string> download_journal(const Logs& logs, const Replica& replica,
+                                     const std::filesystem::path& directory) {
+    const auto file =
+        QUORATE_TRY(logs.journal(replica.ordinal, directory / (replica.name + ".journal")));
+    const auto source = QUORATE_TRY(open_source(file));
+    return file.string() + ": records " + journal::number(source->first()) + " to " +
+           journal::number(source->last());
+}
+
+Exit download_journals(const DownloadArguments& arguments) {
     std::error_code error;
-    if (!std::filesystem::is_directory(directory, error))
-        return fail(Exit::usage, arguments.fetch_to + ": is not a directory; create it first");
+    if (!std::filesystem::is_directory(arguments.directory, error))
+        return fail(Exit::usage, arguments.directory + ": is not a directory; create it first");
     const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
-    const auto pods = target->replicas();
-    if (pods.empty())
+    const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
+    if (replicas.empty())
         return fail(Exit::usage, "there are no pods; start them with " + target->command("resume"));
     std::size_t fetched = 0;
-    for (const kubectl::Pod& pod : pods) {
-        const std::string file = directory / (pod.name + ".journal");
-        if (const auto done = fetch_journal(*target->cluster(), pod, file)) {
+    for (const Replica& replica : replicas) {
+        if (const auto line = download_journal(*target->logs(), replica, arguments.directory)) {
             ++fetched;
-            std::cout << file << ": " << *done << std::endl;
+            std::cout << *line << std::endl;
         } else {
-            warn(target->reworded(text_of(done.error())));
+            warn(target->reworded(text_of(line.error())));
         }
     }
     if (fetched == 0) return fail(Exit::unreachable, "no journal was fetched");
-    return fetched == pods.size() ? Exit::ok : Exit::failed;
+    return fetched == replicas.size() ? Exit::ok : Exit::failed;
+}
+
+Verb add_verb_of_path(const Verb& journal, const char* name, const char* help,
+                      const std::shared_ptr<JournalArguments>& arguments,
+                      Exit (*act)(const JournalArguments&)) {
+    const Verb verb = journal.add_verb(name, help);
+    verb.add_option("path", arguments->path, "a journal directory or an exported file").required();
+    verb.runs([arguments, act] { return act(*arguments); });
+    return verb;
 }
 
 }  // namespace
 
-// Writes to a temporary file and renames it after it was read back without damage. So a connection
-// that breaks in the middle leaves no file that looks like a journal.
-Result<std::string> fetch_journal(const kubectl::Cluster& cluster, const kubectl::Pod& pod,
-                                  const std::string& file) {
-    const Scratch part(file + ".part-" + std::to_string(::getpid()));
-    const FileDescriptor out(create_private_file(part.path()));
-    if (out.get() < 0) return failed("create", errno, part.path());
-    const auto said =
-        cluster.exec(pod, {"quorate", "journal", "export", kube::pod_journal_dir, "-"}, out.get());
-    if (!said) return tl::unexpected(said.error());
-    if (auto kept = sync(part.path()); !kept) return tl::unexpected(kept.error());
-    const auto whole = journal::open_exported(part.path());
-    if (!whole)
-        return refused("the download is incomplete: " + whole.error().what + "; try again",
-                       pod.name);
-    if (auto moved = move_durably(part.path(), file); !moved) return tl::unexpected(moved.error());
-    return "records " + journal::number((*whole)->first()) + " to " +
-           journal::number((*whole)->last());
-}
-
-void add_journal(const Verb& program, Reach reach) {
+Verb add_journal(const Verb& program) {
     auto arguments = std::make_shared<JournalArguments>();
     const Verb verb =
         program.add_verb("journal", "inspects a journal, even while its agent is running");
-    const auto add = [&](const char* name, const char* meaning,
-                         Exit (*act)(const JournalArguments&)) {
-        const Verb part = verb.add_verb(name, meaning);
-        part.add_option("path", arguments->path, "a journal directory or an exported file")
-            .required();
-        part.runs([arguments, act] { return act(*arguments); });
-        return part;
-    };
-    add("list", "prints one line per record", list)
+    add_verb_of_path(verb, "list", "prints one line per record", arguments, list_records)
         .add_option("--from", arguments->from, "first event to show");
-    add("verify", "verifies the checksums, order and chaining of the records", verify);
-    if (reach == Reach::by_kubectl) {
-        const Verb fetching = verb.add_verb(
-            "export",
-            "saves each replica's journal as POD.journal, for quorate replay on any machine");
-        arguments->timeout = "5m";  // a journal has up to 64 MiB
-        arguments->add_cluster(fetching, reach);
-        arguments->add_replica(fetching, "fetch only the journal of this replica");
-        fetching.add_option("-o,--output", arguments->fetch_to, "the directory to write to")
-            .show_default();
-        return fetching.runs([arguments] { return fetch_journals(*arguments); });
-    }
-    const Verb exporting = add("export", "exports the journal to a single file", export_to);
-    exporting.add_option("file", arguments->file, "output file, or - for stdout").show_default();
-    exporting.add_option("--from", arguments->from, "first event that must be replayable");
+    add_verb_of_path(verb, "verify", "verifies the checksums, order and chaining of the records",
+                     arguments, verify_records);
+    return verb;
+}
+
+void add_journal_export(const Verb& journal) {
+    auto arguments = std::make_shared<JournalArguments>();
+    const Verb verb = add_verb_of_path(journal, "export", "exports the journal to a single file",
+                                       arguments, export_to);
+    verb.add_option("file", arguments->file, "output file, or - for stdout").show_default();
+    verb.add_option("--from", arguments->from, "first event that must be replayable");
+}
+
+void add_journal_download(const Verb& journal, NewLocator new_locator) {
+    auto arguments = std::make_shared<DownloadArguments>(new_locator);
+    const Verb verb = journal.add_verb(
+        "export", "saves each replica's journal as POD.journal, for quorate replay on any machine");
+    arguments->locator->set_call_timeout(journal_download_timeout);
+    arguments->locator->add_options(verb);
+    arguments->add_replica(verb, "fetch only the journal of this replica");
+    verb.add_option("-o,--output", arguments->directory, "the directory to write to")
+        .show_default();
+    verb.runs([arguments] { return download_journals(*arguments); });
 }
 
 }  // namespace quorate::cli

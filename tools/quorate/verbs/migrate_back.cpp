@@ -11,6 +11,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -71,7 +72,7 @@ Exit back(const BackArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (present(arguments.to))
         return fail(Exit::refused, arguments.to + ": already exists; specify a new file");
-    const auto member = leading_member(layout, cluster_status(layout));
+    const auto member = MachineRemote(layout).member(MemberChoice::leader);
     if (!member) return fail(Exit::unreachable, member.error());
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member->client, layout.root());

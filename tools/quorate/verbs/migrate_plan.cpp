@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/migration/open_source.hpp"
@@ -25,6 +25,7 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/machine.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -249,7 +250,7 @@ Exit plan_migration(const PlanArguments& arguments) {
                     "status" +
                         in_dir(layout));
     const ClusterStatus status = cluster_status(layout);
-    const auto member = serving_member(layout, status);
+    const auto member = MachineRemote(layout).member(MemberChoice::any);
     if (!member) return fail(Exit::refused, member.error());
     if (auto empty = must_be_empty(layout, *member); !empty)
         return fail(Exit::refused, empty.error());

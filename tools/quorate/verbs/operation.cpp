@@ -5,8 +5,7 @@
 #include <iostream>
 
 #include "adapters/status/operation_report.hpp"
-#include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -17,11 +16,8 @@ Exit abort_operation(const TargetArguments& arguments) {
     const auto running = last_operation(*target);
     if (!running) return target->print_failure(running.error());
     if (!*running || has_ended(**running)) {
-        if (const auto* home = target->home())
-            if (const auto migration = unfinished_migration(*home);
-                migration && !migration->go_back.empty())
-                return fail(Exit::refused,
-                            "a migration is unfinished; to cancel it: " + migration->go_back);
+        if (const std::string cancel = target->command_to_cancel_migration(); !cancel.empty())
+            return fail(Exit::refused, "a migration is unfinished; to cancel it: " + cancel);
         std::cout << "no operation is running; nothing was changed" << std::endl;
         return Exit::ok;
     }
@@ -43,6 +39,8 @@ Exit abort_operation(const TargetArguments& arguments) {
 }
 
 struct RelayArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
     std::string request;
     std::uint64_t id = 0;
 };
@@ -61,21 +59,21 @@ Exit relay(const RelayArguments& arguments) {
 
 }  // namespace
 
-void add_abort(const Verb& parent, Reach reach) {
-    auto arguments = std::make_shared<TargetArguments>();
-    const Verb verb = parent.add_verb("abort", "cancels the running restore or rolling restart");
-    arguments->add_cluster(verb, reach);
+void add_abort(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<TargetArguments>(new_locator);
+    const Verb verb = program.add_verb("abort", "cancels the running restore or rolling restart");
+    arguments->locator->add_options(verb);
     verb.runs([arguments] { return abort_operation(*arguments); });
 }
 
-void add_relay(const Verb& program) {
-    auto arguments = std::make_shared<RelayArguments>();
+void add_relay(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<RelayArguments>(new_locator);
     const Verb verb = program.add_verb("relay", "passes a request of kubectl quorate to an agent");
     verb.add_option("--replica", arguments->replica, "the agent to ask").required();
     verb.add_option("--request", arguments->request, "the operation, as JSON");
     verb.add_option("--cancel", arguments->id, "id of the operation to cancel")
         .excludes({"--request"});
-    arguments->add_cluster(verb, Reach::locally);
+    arguments->locator->add_options(verb);
     verb.runs([arguments] { return relay(*arguments); });
 }
 

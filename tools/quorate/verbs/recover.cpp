@@ -4,37 +4,39 @@
 #include <algorithm>
 #include <iostream>
 
+#include <nlohmann/json.hpp>
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
 namespace quorate::cli {
 namespace {
 
-constexpr Span approve_deadline = seconds(10);
-
 struct RecoverArguments : SalvageArguments {
+    using SalvageArguments::SalvageArguments;
+
     bool salvage = false;
 };
 
 // The words with which agents of all releases refuse a plan.
-bool finds_no_survivor(const Reply& reply) {
-    return !reply.said && reply.said.error().what.find("no replica has reported a usable volume") !=
-                              std::string::npos;
+bool finds_no_survivor(const Reply<std::string>& reply) {
+    return !reply.answer && reply.answer.error().what.find(
+                                "no replica has reported a usable volume") != std::string::npos;
 }
 
 // A refusal says more than a missing answer.
-Exit no_agent_did(const Remote& target, const std::vector<Reply>& replies) {
+template <class Answer>
+Exit no_agent_did(const Remote& target, const std::vector<Reply<Answer>>& replies) {
     std::string cause;
-    for (const auto& [replica, said] : replies) {
-        if (said) continue;
-        if (said.error().kind == FailureKind::refused)
-            return target.print_failure({FailureKind::refused, said.error().what, replica.name});
-        if (cause.empty()) cause = " (" + replica.name + ": " + said.error().what + ")";
+    for (const auto& [replica, answer] : replies) {
+        if (answer) continue;
+        if (answer.error().kind == FailureKind::refused)
+            return target.print_failure({FailureKind::refused, answer.error().what, replica.name});
+        if (cause.empty()) cause = " (" + replica.name + ": " + answer.error().what + ")";
     }
     return fail(Exit::unreachable,
                 "no agent answers" + target.reworded(cause) + "; see " + target.command("status"));
@@ -97,14 +99,11 @@ Exit plan(const RecoverArguments& arguments) {
     if (!target) return target.error();
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
-    const auto replies =
-        target->ask({"quorate", "recover", "plan", "--output", "json"},
-                    [](const machine::Layout& layout, Ordinal replica) {
-                        return api::Client(layout.socket(replica)).recover_plan(ask_deadline);
-                    });
+    const auto replies = ask_each<std::string>(
+        target->replicas(), [&](Ordinal agent) { return target->recovery_plan(agent); });
     const ClusterStatus status = target->status().value_or(ClusterStatus());
-    for (const Reply& one : replies) {
-        auto offer = agent::offer_in(one.said.value_or(""));
+    for (const auto& one : replies) {
+        auto offer = agent::offer_in(one.answer.value_or(""));
         if (!offer) continue;
         // An agent that is cut off makes a plan although the other members serve.
         for (const MemberReport& member : status.members)
@@ -113,7 +112,7 @@ Exit plan(const RecoverArguments& arguments) {
                                                " is serving, so quorum is not lost; see " +
                                                target->command("status"));
         add_other_volumes(*offer, status);
-        if (printed(arguments, json_of(*offer))) return Exit::ok;
+        if (printed(arguments.format, json_of(*offer))) return Exit::ok;
         if (offer->plan.may_lose && !offer->unusable.empty())
             std::cout << "A volume that is left out may hold later writes than any survivor. To "
                          "compare them:\n  "
@@ -124,8 +123,7 @@ Exit plan(const RecoverArguments& arguments) {
     }
     if (any_answered(replies)) return fail(Exit::failed, "the agent's plan cannot be read");
     if (std::ranges::any_of(replies, finds_no_survivor)) {
-        if (!target->home() || !is_pod(*target->home()))
-            return print_salvage_plan(*target, arguments);
+        if (target->reaches_all_replicas()) return print_salvage_plan(*target, arguments);
         return fail(Exit::refused,
                     "no replica has reported a usable volume; to see what can be salvaged from "
                     "all pods, run kubectl quorate recover plan");
@@ -140,14 +138,9 @@ Exit apply(const RecoverArguments& arguments) {
     if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
     const auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
-    const auto replies =
-        target->ask({"quorate", "recover", "apply", "--token", arguments.token},
-                    [&](const machine::Layout& layout, Ordinal replica) -> Result<std::string> {
-                        const auto done = api::Client(layout.socket(replica))
-                                              .approve_recovery(arguments.token, approve_deadline);
-                        if (!done) return tl::unexpected(done.error());
-                        return "approved";
-                    });
+    const auto replies = ask_each<void>(target->replicas(), [&](Ordinal agent) {
+        return target->approve_recovery(agent, arguments.token);
+    });
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;
@@ -156,12 +149,12 @@ Exit apply(const RecoverArguments& arguments) {
 
 }  // namespace
 
-void add_recover(const Verb& program, Reach reach) {
-    auto arguments = std::make_shared<RecoverArguments>();
+Verb add_recover(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<RecoverArguments>(new_locator);
     const Verb verb = program.add_verb("recover", "rebuilds a cluster that lost its quorum");
     const Verb planned =
         verb.add_verb("plan", "shows what a rebuild or a salvage would do and what may be lost");
-    arguments->add_cluster(planned, reach);
+    arguments->locator->add_options(planned);
     arguments->add_format(planned);
     planned.add_flag("--salvage", arguments->salvage,
                      "rank damaged volumes and the backup although a replica has a usable volume");
@@ -170,13 +163,13 @@ void add_recover(const Verb& program, Reach reach) {
     add_backup_options(planned, *arguments);
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
-    arguments->add_cluster(applied, reach);
+    arguments->locator->add_options(applied);
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     add_backup_options(applied, *arguments);
     applied.add_option("--wait", arguments->wait, "how long to watch the restore of a salvage")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });
-    if (reach == Reach::locally) add_recover_read(verb);
+    return verb;
 }
 
 }  // namespace quorate::cli

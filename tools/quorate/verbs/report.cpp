@@ -1,23 +1,21 @@
 // quorate report: the journals of a cluster as one HTML page (incident/incident.hpp).
-#include <stdlib.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <iostream>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
-#include "core/base/limits.hpp"
 #include "incident/account.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/records.hpp"
-#include "tools/quorate/verbs/journal.hpp"
+#include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 #include "tools/quorate/verbs/whole_journal.hpp"
 
@@ -26,7 +24,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct ReportArguments : kubectl::CommonArguments {
+struct ReportArguments {
+    std::shared_ptr<Locator> locator;
     std::vector<std::string> paths;
     std::string dir;
     std::string since;
@@ -61,13 +60,11 @@ Result<void> read_account(const fs::path& path, ReportSources& into) {
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
 std::vector<fs::path> journals_at(const std::string& path) {
-    const machine::Layout layout = home_at(path);
-    if (is_pod(layout)) return {kube::pod_journal_dir};
+    const auto cluster = local_remote(path);
     std::vector<fs::path> found;
-    std::error_code error;
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
-        if (fs::exists(layout.journal(Ordinal{i}), error))
-            found.push_back(layout.journal(Ordinal{i}));
+    for (const Replica& replica : cluster->replicas())
+        if (const fs::path folder = cluster->journal_folder(replica.ordinal); present(folder))
+            found.push_back(folder);
     if (!found.empty()) return found;
     for (const std::string& name : names_in(path).value_or(std::vector<std::string>()))
         if (name.ends_with(".journal")) found.push_back(fs::path(path) / name);
@@ -95,23 +92,19 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
 }
 
 Exit fetch_accounts(const ReportArguments& arguments, ReportSources& into) {
-    const auto cluster = kubectl::Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    if (cluster->pods().empty())
+    const auto target = arguments.locator->find();
+    if (!target) return target.error();
+    if (target->replicas().empty())
         return fail(Exit::unreachable,
-                    "there are no pods; start them with " + cluster->command("resume"));
-    into.name = cluster->space() + "/" + cluster->name();
-    std::error_code error;
-    std::string folder = fs::temp_directory_path(error) / "quorate-report-XXXXXX";
-    if (::mkdtemp(folder.data()) == nullptr)
-        return fail(Exit::failed, failed("create", errno, folder).value());
-    const Scratch scratch(folder);
-    for (const kubectl::Pod& pod : cluster->pods()) {
-        const fs::path file = scratch.path() / std::to_string(pod.ordinal.value);
-        const auto fetched = fetch_journal(*cluster, pod, file);
-        const Result<void> read =
-            fetched ? read_account(file, into) : Result<void>(tl::unexpected(fetched.error()));
-        if (!read) into.notes.push_back("Left out: " + pod.name + ": " + read.error().what);
+                    "there are no pods; start them with " + target->command("resume"));
+    const auto logs = target->logs();
+    into.name = logs->title();
+    const Scratch scratch(scratch_path(workplace_of(*target), "report"));
+    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+    for (const auto& [replica, name] : target->replicas()) {
+        const auto file = logs->journal(replica, scratch.path() / std::to_string(replica.value));
+        const Result<void> read = file ? read_account(*file, into) : tl::unexpected(file.error());
+        if (!read) into.notes.push_back("Left out: " + name + ": " + read.error().what);
     }
     return Exit::ok;
 }
@@ -141,11 +134,8 @@ void add_migration_steps(const std::vector<api::Explained>& steps, incident::Inc
     if (!into.entries.empty()) into.to = std::max(into.to, into.entries.back().at);
 }
 
-Exit write_incident(const ReportArguments& arguments, Reach reach) {
-    const bool remote =
-        reach == Reach::by_kubectl || !arguments.passed.empty() || !arguments.name.empty();
-    if (remote && !(arguments.paths.empty() && arguments.dir.empty()))
-        return fail(Exit::usage, "specify either local paths or a cluster in Kubernetes, not both");
+Exit write_incident(const ReportArguments& arguments,
+                    Exit (*read_accounts)(const ReportArguments&, ReportSources&)) {
     std::error_code error;
     if (const auto there = fs::symlink_status(arguments.file, error);
         arguments.file != "-" && fs::exists(there) && !fs::is_regular_file(there))
@@ -158,9 +148,7 @@ Exit write_incident(const ReportArguments& arguments, Reach reach) {
         if (!span) return Exit::usage;
         sources.since = clock::wall() - *span;
     }
-    const Exit read =
-        remote ? fetch_accounts(arguments, sources) : read_local_accounts(arguments, sources);
-    if (read != Exit::ok) return read;
+    if (const Exit read = read_accounts(arguments, sources); read != Exit::ok) return read;
     incident::Incident found = incident::incident_of(sources.accounts);
     if (found.events == 0) return fail_without_events(sources);
     found.name = sources.name;
@@ -183,24 +171,41 @@ Exit write_incident(const ReportArguments& arguments, Reach reach) {
     return Exit::ok;
 }
 
-}  // namespace
-
-void add_report(const Verb& program, Reach reach) {
-    auto arguments = std::make_shared<ReportArguments>();
-    arguments->timeout = "5m";  // a journal has up to 64 MiB
+Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
+    arguments.locator->set_call_timeout(journal_download_timeout);
     const Verb verb =
         program.add_verb("report", "writes an HTML page with a timeline of what happened, and why");
-    verb.add_option("--since", arguments->since, "only events newer than this, such as 2h");
-    verb.add_option("-o,--output", arguments->file, "output file, or - for stdout").show_default();
-    if (reach == Reach::by_kubectl) {
-        kubectl::add_target(verb, *arguments);
-    } else {
-        verb.add_option("paths", arguments->paths,
-                        "the directory of a cluster, running or stopped; or exported journals");
-        verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
-        kubectl::add_target_by_flag(verb, *arguments);
-    }
-    verb.runs([arguments, reach] { return write_incident(*arguments, reach); });
+    verb.add_option("--since", arguments.since, "only events newer than this, such as 2h");
+    verb.add_option("-o,--output", arguments.file, "output file, or - for stdout").show_default();
+    return verb;
+}
+
+}  // namespace
+
+void add_report(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<ReportArguments>();
+    arguments->locator = new_locator();
+    const Verb verb = add_report_verb(program, *arguments);
+    arguments->locator->add_options(verb);
+    verb.runs([arguments] { return write_incident(*arguments, fetch_accounts); });
+}
+
+// With an option of kubectl it does the same as the plugin.
+void add_report_also_of_files(const Verb& program) {
+    auto arguments = std::make_shared<ReportArguments>();
+    const auto kubernetes = std::make_shared<KubectlLocator>();
+    arguments->locator = kubernetes;
+    const Verb verb = add_report_verb(program, *arguments);
+    verb.add_option("paths", arguments->paths,
+                    "the directory of a cluster, running or stopped; or exported journals");
+    verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
+    kubernetes->add_options_beside_paths(verb);
+    verb.runs([arguments, kubernetes] {
+        if (!kubernetes->is_given()) return write_incident(*arguments, read_local_accounts);
+        if (arguments->paths.empty() && arguments->dir.empty())
+            return write_incident(*arguments, fetch_accounts);
+        return fail(Exit::usage, "specify either local paths or a cluster in Kubernetes, not both");
+    });
 }
 
 }  // namespace quorate::cli

@@ -1,179 +1,251 @@
-// quorate restore: a running cluster goes back to a snapshot. `plan` shows what that changes;
-// `apply` needs the token of exactly that plan.
+// quorate restore: a running cluster goes back to a snapshot, or gets some keys back from one.
+// `plan` shows what that changes; `apply` needs the token of exactly that plan.
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
-#include "adapters/machine/record.hpp"
-#include "adapters/migration/state.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/output.hpp"
-#include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/local.hpp"
-#include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/remote/upload.hpp"
+#include "tools/quorate/remote/restores.hpp"
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
-#include "tools/quorate/restore/partial.hpp"
-#include "tools/quorate/restore/plan.hpp"
-#include "tools/quorate/restore/prepare.hpp"
-#include "tools/quorate/restore/preview.hpp"
-#include "tools/quorate/restore/source.hpp"
-#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
 
-using Json = nlohmann::json;
-namespace fs = std::filesystem;
+struct RestoreArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
 
-struct RestoreArguments {
-    std::string dir = default_dir();
-    std::string output = "text";
-    std::string timeout = "10m";
-    std::string token;
     Source source;
     MomentArguments moment;
     PartialRestoreArguments partial;
+    std::string token;
+    std::string timeout = "15m";
 };
 
-// By what the plan has measured just now: the snapshot is read once more before etcd stops, etcd
-// reads all of it when it starts, and each other replica gets a copy. To that add two waits of
-// etcd: a leader that is stopped with all others looks so long for a successor (v3.6.0
-// server/config/config.go ReqTimeout), and voters must have been connected for 5 s before it adds
-// a member (docs/etcd-facts.md#adding-a-member).
-RestoreTime expected_time(const RestorePreview& preview, std::uint32_t replicas) {
-    const std::uint32_t others = replicas > 1 ? replicas - 1 : 0;
-    const Span away = preview.read + (others > 0 ? seconds(7) : Span{});
-    return {away, preview.read + away + (preview.copied + seconds(5)) * others};
-}
+// One run of `plan` or `apply`. All functions print their failures.
+class RestoreCommand {
+  public:
+    using Action = Exit (RestoreCommand::*)();
 
-Exit plan(RestoreArguments arguments) {
-    const machine::Layout layout = home_at(arguments.dir);
-    const auto moment = moment_of(arguments.moment);
-    if (!moment) return fail(Exit::usage, moment.error());
-    arguments.source.moment = *moment;
-    if (auto valid = check_partial_restore_options(arguments.partial); !valid)
-        return fail(Exit::usage, valid.error());
-    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl quorate restore"); !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    use_remembered_variables(layout, arguments.source.place);
-    const auto source = source_for(layout, arguments.source);
-    if (!source) return fail(Exit::usage, source.error());
-    arguments.source = *source;
-    const ClusterStatus status = cluster_status(layout);
-    const auto member = serving_member(layout, status);
-    arguments.source.asker = member ? backup_owner(*member) : former_owner(layout);
-    arguments.source.workplace = layout.root();
-    if (arguments.partial.selection)
-        return member ? plan_partial_restore_in(layout, arguments.partial, arguments.source,
-                                                *member, arguments.output == "json")
-                      : fail(Exit::refused, member.error());
-    if (member) await_deletion_in_backup(arguments.source, *member);
-    if (auto found = check_source(arguments.source, warn); !found)
-        return fail(Exit::usage, found.error());
-    const auto record = machine::read_record(layout.record());
-    if (!record) return fail(Exit::refused, record.error());
-
-    const Scratch scratch(scratch_path(layout.root(), "plan"));
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
-    // `apply` may run in another directory.
-    if (fs::exists(arguments.source.place))
-        arguments.source.place = fs::absolute(arguments.source.place);
-    if (!arguments.source.private_key.empty())
-        arguments.source.private_key = fs::absolute(arguments.source.private_key);
-    auto preview = preview_restore(arguments.source, member ? &*member : nullptr, scratch.path());
-    if (!preview) return preview.error();
-    const agent::Seed seed{{layout.replica(Ordinal{0})}, source->quota, source->tls};
-    if (auto fits = agent::check_size(seed, scratch / "snapshot.db"); !fits)
-        return unusable(fits.error());
-    if (member) preview->takes = expected_time(*preview, status.desired.value_or(1));
-    RestorePlan& plan = preview->plan;
-    LocalRemote target(layout);
-    plan.without_quorum = !member && has_quorum(target) == false;
-    const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
-    std::string command;
-    if (agreed) {
-        bind_plan(plan, *record);
-        if (auto written = write_restore_plan(layout, plan); !written)
-            return fail(Exit::failed, written.error());
-        command = "quorate restore apply --token " + plan.token + in_dir(layout);
+    static Exit run(RestoreArguments arguments, Action action) {
+        const auto timeout = duration_of(arguments.locator->watch_option(), arguments.timeout);
+        if (!timeout) return Exit::usage;
+        const auto moment = moment_of(arguments.moment);
+        if (!moment) return fail(Exit::usage, moment.error());
+        arguments.source.moment = *moment;
+        if (auto valid = check_partial_restore_options(arguments.partial); !valid)
+            return fail(Exit::usage, valid.error());
+        const auto target = find_remote(arguments, Needs::files);
+        if (!target) return target.error();
+        const auto restores = target->restores("restore");
+        if (!restores) return fail(Exit::usage, restores.error());
+        if (auto runs = target->check_running(); !runs) return not_running(runs.error());
+        RestoreCommand command(arguments, *target, **restores, *timeout);
+        return (command.*action)();
     }
-    if (arguments.output == "json")
-        std::cout << json_lines(json_of(*preview)) << std::endl;
-    else
-        std::cout << render(*preview, command) << std::flush;
-    return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
+
+    Exit plan() {
+        const auto source = restores_.reach(arguments_.source);
+        if (!source) return target_.print_failure(source.error());
+        const auto member = target_.member(MemberChoice::any);
+        if (!arguments_.partial.selection) return plan_whole(*source, member);
+        return member ? plan_keys(*source, *member) : target_.print_failure(member.error());
+    }
+
+    Exit apply_kept_plan() {
+        auto planned = restores_.kept_plan();
+        if (!planned) return planned.error();
+        RestorePlan& plan = planned->plan;
+        if (plan.token != arguments_.token)
+            return fail(Exit::refused,
+                        "the token does not match the latest plan; run quorate restore plan");
+        if (planned->partial.selection) return apply_keys(planned->partial, plan.source);
+        if (const auto exit = watch_or_refuse(target_, plan.token, timeout_)) return *exit;
+        const auto record = restores_.record();
+        if (!record) return target_.print_failure(record.error());
+        if (token_of(plan, *record) != plan.token)
+            return fail(Exit::refused,
+                        "the cluster was restored or rebuilt after the plan was made; run quorate "
+                        "restore plan");
+        const Consent& more = arguments_.source.give_up;
+        plan.source.give_up.insert(plan.source.give_up.end(), more.begin(), more.end());
+        return apply_restore(target_, restores_, plan, timeout_);
+    }
+
+    // Makes the plan again, and compares the tokens.
+    Exit apply_repeated_plan() {
+        if (!arguments_.partial.selection)
+            if (const auto exit = watch_or_refuse(target_, arguments_.token, timeout_))
+                return *exit;
+        const auto source = restores_.reach(arguments_.source);
+        if (!source) return target_.print_failure(source.error());
+        if (arguments_.partial.selection) return apply_keys(arguments_.partial, *source);
+        auto preview = preview_whole(*source, nullptr);
+        if (!preview) return preview.error();
+        RestorePlan& plan = preview->plan;
+        // Only the token shows whether the plan had found a quorum.
+        plan.without_quorum = token_of(plan, record_) != arguments_.token;
+        bind_plan(plan, record_);
+        if (plan.token != arguments_.token)
+            return fail(Exit::refused,
+                        "the token does not match this snapshot and the current cluster; run "
+                        "kubectl quorate restore plan");
+        if (auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
+            !agreed)
+            return fail(Exit::refused, agreed.error());
+        plan.source.place = *scratch_ / "snapshot.db";
+        return apply_restore(target_, restores_, plan, timeout_);
+    }
+
+  private:
+    RestoreCommand(const RestoreArguments& arguments, Remote& target, const Restores& restores,
+                   Span timeout)
+        : arguments_(arguments), target_(target), restores_(restores), timeout_(timeout) {}
+
+    // Only where it is needed: a restore can be watched although the disk is full.
+    Result<void> make_scratch() {
+        scratch_.emplace(scratch_path(workplace_of(target_), "restore"));
+        return make_directory(scratch_->path());
+    }
+
+    // Also reads the record. `member`: null if none serves.
+    tl::expected<RestorePreview, Exit> preview_whole(Source source, const ServingMember* member) {
+        if (member != nullptr) {
+            source.asker = backup_owner(*member);
+            await_deletion_in_backup(source, *member);
+        }
+        if (auto found = check_source(source, warn); !found)
+            return tl::unexpected(fail(Exit::usage, found.error()));
+        const auto record = restores_.record();
+        if (!record) return tl::unexpected(target_.print_failure(record.error()));
+        record_ = *record;
+        if (auto made = make_scratch(); !made)
+            return tl::unexpected(fail(Exit::failed, made.error()));
+        return preview_restore(source, member, scratch_->path());
+    }
+
+    Exit plan_whole(const Source& source, const Result<ServingMember>& member) {
+        auto preview = preview_whole(source, member ? &*member : nullptr);
+        if (!preview) return preview.error();
+        if (auto fits = restores_.check_size(*scratch_ / "snapshot.db"); !fits)
+            return unusable(fits.error());
+        RestorePlan& plan = preview->plan;
+        if (member)
+            preview->takes = restores_.expected_time(*preview);
+        else if (has_quorum(target_) == false)
+            plan.without_quorum = true;
+        else  // the cluster may serve, so the plan alone would not explain the missing comparison
+            warn(target_.reworded(text_of(member.error())));
+        const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
+        if (agreed) bind_plan(plan, record_);
+        if (const Exit shown = keep_and_print(*preview); shown != Exit::ok) return shown;
+        return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
+    }
+
+    Exit plan_keys(const Source& source, const ServingMember& member) {
+        if (auto made = make_scratch(); !made) return fail(Exit::failed, made.error());
+        const auto preview =
+            preview_partial_restore(arguments_.partial, source, member, scratch_->path());
+        return preview ? keep_and_print(*preview) : preview.error();
+    }
+
+    // A plan without a token cannot be applied.
+    template <class Preview>
+    Exit keep_and_print(const Preview& preview) const {
+        Result<std::string> apply;
+        if (!preview.plan.token.empty())
+            apply = restores_.keep_plan({preview.plan, arguments_.partial});
+        if (!apply) return fail(Exit::failed, apply.error());
+        if (!printed(arguments_.format, json_of(preview)))
+            std::cout << render(preview, *apply) << std::flush;
+        return Exit::ok;
+    }
+
+    Exit apply_keys(const PartialRestoreArguments& partial, const Source& source) {
+        const auto member = target_.member(MemberChoice::leader);
+        if (!member) return target_.print_failure(member.error());
+        if (auto made = make_scratch(); !made) return fail(Exit::failed, made.error());
+        return apply_partial_restore(partial, source, arguments_.token, *member, scratch_->path());
+    }
+
+    const RestoreArguments& arguments_;
+    Remote& target_;
+    const Restores& restores_;
+    const Span timeout_;
+    std::optional<Scratch> scratch_;
+    std::optional<ClusterRecord> record_;  // as preview_whole() has read it
+};
+
+void add_source_place(const Verb& verb, RestoreArguments& arguments) {
+    verb.add_option("source", arguments.source.place, "snapshot store or snapshot file").required();
 }
 
-Exit apply(const RestoreArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    const machine::Layout layout = home_at(arguments.dir);
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    if (present(migration_files(layout).request()))
-        return fail(Exit::refused,
-                    "a migration into this cluster is running; see quorate migrate status" +
-                        in_dir(layout));
-    auto plan = read_restore_plan(layout);
-    if (!plan) return fail(Exit::usage, plan.error());
-    if (plan->token != arguments.token)
-        return fail(Exit::refused,
-                    "the token does not match the latest plan; run quorate restore plan");
-    use_remembered_variables(layout, plan->source.place);
-    if (is_partial_restore(*plan)) return apply_partial_restore_in(layout, *plan);
-    LocalRemote target(layout);
-    if (const auto exit = watch_or_refuse(target, plan->token, *timeout)) return *exit;
-    const auto record = machine::read_record(layout.record());
-    if (!record) return fail(Exit::refused, record.error());
-    if (token_of(*plan, *record) != plan->token)
-        return fail(Exit::refused,
-                    "the cluster was restored or rebuilt after the plan was made; run quorate "
-                    "restore plan");
-    const Consent& more = arguments.source.give_up;
-    plan->source.give_up.insert(plan->source.give_up.end(), more.begin(), more.end());
-    return apply_restore(target, *plan, *timeout);
+void add_source_content(const Verb& verb, RestoreArguments& arguments) {
+    verb.add_option("--snapshot", arguments.source.name,
+                    "snapshot in the store; default: the newest");
+    add_give_up(verb, arguments.source.give_up);
+    add_source_options(verb, arguments.source, arguments.moment, "--to");
+    add_partial_restore_options(verb, arguments.partial);
+}
+
+void add_watch_time(const Verb& verb, RestoreArguments& arguments) {
+    verb.add_option(arguments.locator->watch_option(), arguments.timeout,
+                    "how long to watch; the agents go on after that")
+        .show_default();
+}
+
+struct RestoreVerbs {
+    Verb plan, apply;
+};
+
+RestoreVerbs add_plan_and_apply(const Verb& restore,
+                                const std::shared_ptr<RestoreArguments>& arguments,
+                                RestoreCommand::Action apply) {
+    const RestoreVerbs verbs{restore.add_verb("plan", "shows what a restore would change"),
+                             restore.add_verb("apply", "carries out the plan")};
+    verbs.plan.runs([arguments] { return RestoreCommand::run(*arguments, &RestoreCommand::plan); });
+    verbs.apply.runs([arguments, apply] { return RestoreCommand::run(*arguments, apply); });
+    return verbs;
 }
 
 }  // namespace
 
-void add_restore(const Verb& program) {
-    auto arguments = std::make_shared<RestoreArguments>();
+void add_restore(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<RestoreArguments>(new_locator);
+    const Verb verb =
+        program.add_verb("restore", "restores a cluster, or some of its keys, from a backup");
+    const auto [plan, apply] =
+        add_plan_and_apply(verb, arguments, &RestoreCommand::apply_repeated_plan);
+    for (const Verb& one : {plan, apply}) {
+        add_source_place(one, *arguments);
+        arguments->locator->add_options(one);
+        add_source_content(one, *arguments);
+    }
+    arguments->add_format(plan);
+    apply.add_option("--token", arguments->token, "token printed by plan").required();
+    add_watch_time(apply, *arguments);
+}
+
+Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<RestoreArguments>(new_locator);
+    arguments->timeout = "10m";
     const Verb verb = program.add_verb(
         "restore", "restores a running cluster, or some of its keys, from a backup");
-    const Verb planned = verb.add_verb("plan", "shows what a restore would change");
-    planned.add_option("source", arguments->source.place, "snapshot store or snapshot file")
-        .required();
-    planned.add_option("--snapshot", arguments->source.name,
-                       "snapshot in the store; default: the newest");
-    add_give_up(planned, arguments->source.give_up);
-    add_source_options(planned, arguments->source, arguments->moment, "--to");
-    add_partial_restore_options(planned, arguments->partial);
-    planned.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    add_output(planned, arguments->output);
-    planned.runs([arguments] { return plan(*arguments); });
-    const Verb applied = verb.add_verb("apply", "carries out the plan");
-    applied.add_option("--token", arguments->token, "token printed by plan").required();
-    add_give_up(applied, arguments->source.give_up);
-    applied
-        .add_option("--timeout", arguments->timeout,
-                    "how long to watch; the agents go on after that")
-        .show_default();
-    applied.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    applied.runs([arguments] { return apply(*arguments); });
-    add_restore_receive(verb);
-    add_restore_prepare(verb);
+    const auto [plan, apply] =
+        add_plan_and_apply(verb, arguments, &RestoreCommand::apply_kept_plan);
+    add_source_place(plan, *arguments);
+    add_source_content(plan, *arguments);
+    arguments->locator->add_options(plan);
+    arguments->add_format(plan);
+    apply.add_option("--token", arguments->token, "token printed by plan").required();
+    add_give_up(apply, arguments->source.give_up);
+    add_watch_time(apply, *arguments);
+    arguments->locator->add_options(apply);
+    return verb;
 }
 
 }  // namespace quorate::cli

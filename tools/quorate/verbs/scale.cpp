@@ -5,6 +5,7 @@
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -53,7 +54,8 @@ Exit scale(const ScaleArguments& arguments) {
         warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
              std::to_string(replicas - 1) + "; an odd number is better");
     if (!arguments.wait) return Exit::ok;
-    return await(layout, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
+    MachineRemote target(layout);
+    return await(target, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
 }
 
 }  // namespace

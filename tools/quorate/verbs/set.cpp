@@ -8,9 +8,10 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
@@ -18,11 +19,6 @@
 
 namespace quorate::cli {
 namespace {
-
-constexpr const char* set_with_helm =
-    "in Kubernetes, settings are values of the chart: helm upgrade RELEASE CHART --reuse-values "
-    "--set quorate.settings.KEY=VALUE; for a larger quota, run kubectl quorate resize --storage "
-    "SIZE, or set --quota-backend-bytes in controlPlane.backingStore.etcd.embedded.extraArgs";
 
 struct SetArguments {
     std::string dir = default_dir();
@@ -104,7 +100,7 @@ Result<machine::SetupChange> setup_change_of(const SetArguments& arguments,
 // With a quota below its data, etcd would refuse every write.
 Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
     if (runs_no_replica(layout)) return {};
-    const ServingMember member = QUORATE_TRY(serving_member(layout, cluster_status(layout)));
+    const ServingMember member = QUORATE_TRY(MachineRemote(layout).member(MemberChoice::any));
     const MemberStatus status = member.client->status(seconds(10));
     if (!status.answers)
         return refused("the size of the database is unknown; see quorate status", "quota");
@@ -180,7 +176,7 @@ Exit set_settings(const SetArguments& arguments) {
     if (!after) return fail(Exit::usage, after.error());
     const std::string title = title_of_change(*change);
     if (is_rolling || needs_restart(before->choices, after->choices)) {
-        LocalRemote target(layout);
+        MachineRemote target(layout);
         return roll_out(target, {new_operation_id(), title, *change}, *timeout);
     }
     if (auto changed = change_kept_setup(layout, *change); !changed)
@@ -192,10 +188,7 @@ Exit set_settings(const SetArguments& arguments) {
 
 }  // namespace
 
-void add_set(const Verb& program, Reach reach) {
-    if (reach == Reach::by_kubectl)
-        return program.add_verb("set", "names the helm command that changes a setting")
-            .passes_on([](const auto&) { return fail(Exit::usage, set_with_helm); });
+void add_set(const Verb& program) {
     auto arguments = std::make_shared<SetArguments>();
     const Verb verb = program.add_verb(
         "set", "changes settings of a running cluster, one replica at a time, or lists them");

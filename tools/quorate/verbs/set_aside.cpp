@@ -4,16 +4,16 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/status/status.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
-#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -21,8 +21,6 @@ namespace {
 
 using Json = nlohmann::json;
 using Folders = std::vector<std::filesystem::path>;
-
-constexpr Span purge_deadline = minutes(5);  // large files take their time to be deleted
 
 struct SetAsideArguments {
     std::string dir = default_dir();
@@ -33,52 +31,23 @@ struct SetAsideArguments {
     bool force = false;
 };
 
-// The volume of one replica. `keep_all_but` deletes the given folders and returns the list of the
-// others.
-struct KeptVolume {
-    Ordinal replica;
-    std::function<Result<std::vector<agent::KeptFolder>>(const Folders& purge)> keep_all_but;
-};
-
 struct KeptOnReplica {
     Ordinal replica;
     agent::KeptFolder kept;
 };
 using AllKept = std::vector<KeptOnReplica>;
 
-// In a pod the agent does this. On one machine it works without an agent, which may be unable to
-// run on a full disk.
-std::vector<KeptVolume> volumes(const machine::Layout& layout) {
-    std::vector<KeptVolume> all;
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const std::filesystem::path root = layout.replica(Ordinal{i});
-        std::error_code error;
-        if (!is_pod(layout) && std::filesystem::exists(root, error))
-            all.push_back({Ordinal{i}, [root](const Folders& f) {
-                               return agent::kept_after_purge({root}, f);
-                           }});
-    }
-    if (!is_pod(layout)) return all;
-    for (const Ordinal own : reachable(layout))
-        all.push_back({own,
-                       [socket = layout.socket(own)](
-                           const Folders& purge) -> Result<std::vector<agent::KeptFolder>> {
-                           return agent::kept_folders_in(
-                               QUORATE_TRY(api::Client(socket).set_aside(purge, purge_deadline)));
-                       }});
-    return all;
-}
-
 // What the selected volumes keep, each entry with its replica.
-tl::expected<AllKept, Exit> kept_of(const SetAsideArguments& arguments,
-                                    const std::vector<KeptVolume>& volumes) {
+tl::expected<AllKept, Exit> kept_of(const SetAsideArguments& arguments, const LocalRemote& target) {
+    if (auto home = must_be_home(target.layout()); !home)
+        return tl::unexpected(fail(Exit::usage, home.error()));
     AllKept all;
-    for (const KeptVolume& volume : volumes) {
-        if (arguments.replica && *arguments.replica != volume.replica.value) continue;
-        const auto kept = volume.keep_all_but({});
+    for (const auto& [replica, name] : target.replicas()) {
+        if (arguments.replica && *arguments.replica != replica.value) continue;
+        const auto kept = target.purge_set_aside(replica, {});
         if (!kept) return tl::unexpected(fail(Exit::failed, kept.error()));
         for (const agent::KeptFolder& one : *kept)
-            all.push_back({volume.replica, one});
+            all.push_back({replica, one});
     }
     return all;
 }
@@ -100,9 +69,7 @@ Json kept_as_json(const AllKept& kept) {
 }
 
 Exit list_kept(const SetAsideArguments& arguments) {
-    const machine::Layout layout = home_at(arguments.dir);
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    const auto kept = kept_of(arguments, volumes(layout));
+    const auto kept = kept_of(arguments, *local_remote(arguments.dir));
     if (!kept) return kept.error();
     if (arguments.output == "json")
         std::cout << json_lines(kept_as_json(*kept)) << std::endl;
@@ -142,8 +109,9 @@ tl::expected<AllKept, Exit> chosen(const SetAsideArguments& arguments, const All
     return all;
 }
 
-bool quorum_serves(const machine::Layout& layout) {
-    return std::ranges::any_of(cluster_status(layout).members, agent::serves_quorate);
+bool quorum_serves(Remote& target) {
+    const auto status = target.status();
+    return status && std::ranges::any_of(status->members, agent::serves_quorate);
 }
 
 Exit purge_kept(const SetAsideArguments& arguments) {
@@ -151,10 +119,8 @@ Exit purge_kept(const SetAsideArguments& arguments) {
         return fail(
             Exit::usage,
             "set-aside purge: specify the folders, or use --older-than 7d (0s deletes all)");
-    const machine::Layout layout = home_at(arguments.dir);
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
-    const std::vector<KeptVolume> there = volumes(layout);
-    const auto kept = kept_of(arguments, there);
+    const auto target = local_remote(arguments.dir);
+    const auto kept = kept_of(arguments, *target);
     if (!kept) return kept.error();
     const auto doomed = chosen(arguments, *kept);
     if (!doomed) return doomed.error();
@@ -163,17 +129,17 @@ Exit purge_kept(const SetAsideArguments& arguments) {
         return Exit::ok;
     }
     const bool forced = arguments.force && !arguments.names.empty();
-    if (!forced && !quorum_serves(layout))
+    if (!forced && !quorum_serves(*target))
         return fail(Exit::refused,
                     "the cluster has no quorum, and this may be the last copy of acknowledged "
                     "writes; bring the members back first, or specify the folders and add --force");
     std::cout << "deletes\n" << render_kept(*doomed) << std::flush;
-    for (const KeptVolume& volume : there) {
+    for (const auto& [replica, name] : target->replicas()) {
         Folders folders;
         for (const KeptOnReplica& one : *doomed)
-            if (one.replica == volume.replica) folders.emplace_back(one.kept.folder);
+            if (one.replica == replica) folders.emplace_back(one.kept.folder);
         if (folders.empty()) continue;
-        if (const auto left = volume.keep_all_but(folders); !left)
+        if (const auto left = target->purge_set_aside(replica, folders); !left)
             return fail(Exit::failed, left.error());
     }
     std::cout << "done" << std::endl;

@@ -1,4 +1,5 @@
 // quorate snapshot: copies of the whole store, and everything that is done with them but a restore.
+#include "tools/quorate/verbs/snapshot.hpp"
 
 #include <algorithm>
 #include <fstream>
@@ -10,11 +11,11 @@
 #include "adapters/backup/snapshot.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_reader.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/object_store/check.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/process/etcd_binary.hpp"
@@ -23,15 +24,11 @@
 #include "adapters/seed/verify_snapshot.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/create_snapshot.hpp"
 #include "tools/quorate/give_up.hpp"
-#include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
-#include "tools/quorate/verbs/follow.hpp"
-#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -50,14 +47,6 @@ std::string render_surplus(const backup::Surplus& surplus) {
 using Json = nlohmann::json;
 using Words = std::vector<std::string>;
 using backup::Manifest;
-
-struct CreateArguments : NewSnapshotArguments {
-    std::string dir = default_dir();
-    std::string endpoint;
-    std::string keys;
-    std::string data;
-    std::string etcd;
-};
 
 struct SnapshotArguments {
     std::string output = "text";
@@ -104,24 +93,6 @@ std::string render(const std::vector<Manifest>& all, const std::vector<store::Ob
              one.origin.name, one.origin.lineage.value.substr(0, 8),
              timeline_text(one.origin.etcd_cluster), render_parent(one)});
     return render_table(rows);
-}
-
-Exit create(CreateArguments arguments) {
-    const machine::Layout layout = home_at(arguments.dir);
-    const bool here = arguments.endpoint.empty() && arguments.data.empty();
-    std::error_code error;
-    const std::filesystem::path workplace =
-        here && !is_pod(layout) ? layout.root() : std::filesystem::temp_directory_path(error);
-    if (here && !is_pod(layout))
-        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const Scratch scratch(scratch_path(workplace, "snapshot"));
-    return create_snapshot(arguments, workplace, [&] {
-        if (here) return serving_member(layout, cluster_status(layout));
-        return arguments.data.empty()
-                   ? backup::member_at(arguments.endpoint, arguments.keys, scratch.path())
-                   : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
-                                            arguments.give_up);
-    });
 }
 
 Exit list(const SnapshotArguments& arguments) {
@@ -289,56 +260,19 @@ Words named(const char* verb, const SnapshotArguments& arguments) {
     return words;
 }
 
-}  // namespace
-
-void add_snapshot(const Verb& program) {
-    const Verb verb = program.add_verb("snapshot", "takes and manages snapshots of etcd");
-    auto arguments = std::make_shared<CreateArguments>();
-    const Verb created = verb.add_verb("create", "takes a snapshot from a serving member");
-    created.add_option("store", arguments->store, store_help).required();
-    created.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    created.add_option(
-        "--endpoint", arguments->endpoint,
-        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
-    created
-        .add_option(
-            "--keys", arguments->keys,
-            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
-        .needs("--endpoint");
-    created
-        .add_option("--data", arguments->data,
-                    "data directory of a stopped member, or DIR/replica-K")
-        .excludes({"--endpoint"});
-    created.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
-        .needs("--data");
-    add_give_up(created, arguments->give_up);
-    add_new_snapshot(created, *arguments);
-    created.runs([arguments] { return create(*arguments); });
-    add_follow(verb);
-    const auto add_dir = [arguments](const Verb& one) {
-        one.add_option("--dir", arguments->dir,
-                       "directory of a cluster that remembers the credentials of this store")
-            .show_default();
-    };
-    add_snapshots_of_store(verb, {add_dir, [arguments](const Words& words) {
-                                      use_remembered_variables(home_at(arguments->dir),
-                                                               words.at(1));
-                                      return std::nullopt;
-                                  }});
-}
-
-void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
+// The verbs that need only a store.
+void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) {
     auto arguments = std::make_shared<SnapshotArguments>();
     const auto add = [&](const char* name, const char* help) {
         const Verb one = verb.add_verb(name, help);
         one.add_option("store", arguments->store, store_help).required();
-        elsewhere.add_options(one);
+        locator->add_options_beside_paths(one);
         return one;
     };
     const auto runs = [&](const Verb& one, Exit (*here)(const SnapshotArguments&),
                           const std::function<Words(const SnapshotArguments&)>& words) {
-        one.runs([arguments, run = elsewhere.run, here, words] {
-            const auto there = run(words(*arguments));
+        one.runs([arguments, locator, here, words] {
+            const auto there = locator->run_at_store(words(*arguments));
             return there ? *there : here(*arguments);
         });
     };
@@ -394,6 +328,23 @@ void add_snapshots_of_store(const Verb& verb, const Elsewhere& elsewhere) {
 
     const Verb checked = add("check", "tests that backups, restores and pruning work in a store");
     runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });
+}
+
+constexpr const char* snapshot_help = "takes and manages snapshots of etcd";
+
+}  // namespace
+
+void add_snapshot(const Verb& program, NewLocator new_locator) {
+    const Verb verb = program.add_verb("snapshot", snapshot_help);
+    add_create(verb, new_locator);
+    add_store_verbs(verb, new_locator());
+}
+
+void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
+    const Verb verb = program.add_verb("snapshot", snapshot_help);
+    add_create_also_of_any_etcd(verb, new_locator);
+    add_follow(verb);
+    add_store_verbs(verb, new_locator());
 }
 
 }  // namespace quorate::cli

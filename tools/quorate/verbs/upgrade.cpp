@@ -5,17 +5,14 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/rollout/request.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
-
-constexpr const char* upgrade_with_helm =
-    "in Kubernetes, change the image: helm upgrade RELEASE CHART --reuse-values --set "
-    "quorate.image.tag=TAG";
 
 struct UpgradeArguments {
     std::string dir = default_dir();
@@ -54,16 +51,13 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto request = plan_upgrade(arguments, layout);
     if (!request) return fail(Exit::usage, request.error());
-    LocalRemote target(layout);
+    MachineRemote target(layout);
     return roll_out(target, *request, *timeout);
 }
 
 }  // namespace
 
-void add_upgrade(const Verb& program, Reach reach) {
-    if (reach == Reach::by_kubectl)
-        return program.add_verb("upgrade", "names the helm command that changes the image")
-            .passes_on([](const auto&) { return fail(Exit::usage, upgrade_with_helm); });
+void add_upgrade(const Verb& program) {
     auto arguments = std::make_shared<UpgradeArguments>();
     const Verb verb =
         program.add_verb("upgrade", "switches to another etcd binary, one replica at a time");

@@ -1,54 +1,69 @@
-// The verbs of the program, one file each.
+// The verbs of both programs, one file each. Those that take a NewLocator work wherever the cluster
+// runs (remote/target.hpp). Where two functions add one verb, they differ only in its options.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
+#include <memory>
 
 #include "tools/cli/command_line.hpp"
 
 namespace quorate::cli {
 
-// How a verb of both programs reaches the agents (remote/remote.hpp).
-enum class Reach { locally, by_kubectl };
+class Locator;
+using NewLocator = std::unique_ptr<Locator> (*)();
 
+void add_status(const Verb& program, NewLocator new_locator);
+void add_wait(const Verb& program, NewLocator new_locator);
+void add_abort(const Verb& program, NewLocator new_locator);
+void add_log(const Verb& program, NewLocator new_locator);
+void add_certificates(const Verb& program, NewLocator new_locator);
+void add_explain(const Verb& program, NewLocator new_locator);
+void add_explain_also_of_files(const Verb& program, NewLocator new_locator);
+void add_report(const Verb& program, NewLocator new_locator);
+void add_report_also_of_files(const Verb& program);
+void add_snapshot(const Verb& program, NewLocator new_locator);
+void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator);
+// The `apply` of the first repeats the options of `plan`; that of the second needs only the token.
+void add_restore(const Verb& program, NewLocator new_locator);
+Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator);
+Verb add_recover(const Verb& program, NewLocator new_locator);
+// The caller adds one kind of `export`: of a journal on this machine, or of a cluster's journals.
+Verb add_journal(const Verb& program);
+void add_journal_export(const Verb& journal);
+void add_journal_download(const Verb& journal, NewLocator new_locator);
+
+// These need no cluster.
+void add_replay(const Verb& program);
+void add_config(const Verb& program);
+void add_sim(const Verb& program);
+void add_version(const Verb& program);
+
+// These need the directory of a cluster.
 void add_up(const Verb& program);
 void add_down(const Verb& program);
 void add_scale(const Verb& program);
-void add_status(const Verb& program, Reach reach);
-void add_wait(const Verb& program, Reach reach);
-void add_abort(const Verb& parent, Reach reach);
-void add_relay(const Verb& program);
-void add_explain(const Verb& program, Reach reach);
-void add_report(const Verb& program, Reach reach);
-void add_log(const Verb& program, Reach reach);
-void add_journal(const Verb& program, Reach reach);
-void add_replay(const Verb& program);
-void add_recover(const Verb& program, Reach reach);
 void add_set_aside(const Verb& program);
 void add_backup_pod_verbs(const Verb& backup);  // below `backup`
 void add_backup(const Verb& program);
-void add_snapshot(const Verb& program);
-// Runs verbs of `snapshot` where their store is.
-struct Elsewhere {
-    std::function<void(const Verb&)> add_options;  // that lead there
-    // The verb, the store, and what follows. nullopt: the store can be reached from here.
-    std::function<std::optional<Exit>(const std::vector<std::string>& words)> run;
-};
-// Those below `snapshot` that need a store of snapshots alone.
-void add_snapshots_of_store(const Verb& snapshot, const Elsewhere& elsewhere);
-void add_restore(const Verb& program);
 void add_migrate(const Verb& program);
 void add_migrate_back(const Verb& migrate);
-void add_config(const Verb& program);
-void add_sim(const Verb& program);
-void add_upgrade(const Verb& program, Reach reach);
-void add_set(const Verb& program, Reach reach);
+void add_upgrade(const Verb& program);
+void add_set(const Verb& program);
+
+// What replaces the last two in Kubernetes.
+inline constexpr const char* upgrade_with_helm =
+    "in Kubernetes, change the image: helm upgrade RELEASE CHART --reuse-values --set "
+    "quorate.image.tag=TAG";
+inline constexpr const char* set_with_helm =
+    "in Kubernetes, settings are values of the chart: helm upgrade RELEASE CHART --reuse-values "
+    "--set quorate.settings.KEY=VALUE; for a larger quota, run kubectl quorate resize --storage "
+    "SIZE, or set --quota-backend-bytes in controlPlane.backingStore.etcd.embedded.extraArgs";
+
+// Programs call these: `quorate up`, the chart, or kubectl quorate.
 void add_run(const Verb& program);
-void add_certificates(const Verb& program, Reach reach);
 void add_control_plane(const Verb& program);
 void add_delete_stuck_pods(const Verb& program);
-void add_version(const Verb& program);
+void add_relay(const Verb& program, NewLocator new_locator);
+void add_recover_read(const Verb& recover);
+void add_restore_receive(const Verb& restore);
 
 }  // namespace quorate::cli

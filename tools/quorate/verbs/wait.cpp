@@ -1,12 +1,14 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/checks.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
 struct WaitArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
     std::string state;
     std::optional<std::int64_t> replicas;
     std::string patience = "60s";
@@ -32,16 +34,16 @@ Exit wait(const WaitArguments& arguments) {
 
 }  // namespace
 
-void add_wait(const Verb& program, Reach reach) {
-    auto arguments = std::make_shared<WaitArguments>();
+void add_wait(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<WaitArguments>(new_locator);
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
     verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
     verb.add_option("--replicas", arguments->replicas,
                     "also wait until the desired replica count has this value");
     verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
         .show_default();
-    arguments->timeout_flag = "--request-timeout";
-    arguments->add_cluster(verb, reach);
+    arguments->locator->rename_call_timeout("--request-timeout");
+    arguments->locator->add_options(verb);
     verb.runs([arguments] { return wait(*arguments); });
 }
 

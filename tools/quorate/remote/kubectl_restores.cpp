@@ -1,0 +1,142 @@
+// KubectlRemote::restores(). A pod's volume is read and written by `quorate recover read` and
+// `quorate restore receive` in that pod. No plan is kept, so `apply` repeats the plan's options.
+#include <fcntl.h>
+
+#include <cerrno>
+#include <fstream>
+
+#include "adapters/backup/manifest.hpp"
+#include "adapters/base/file_writer.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/kube/store.hpp"
+#include "adapters/object_store/packing.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/kubernetes/backup_store.hpp"
+#include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/restores.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr Span upload_deadline = hours(1);
+constexpr Span volume_read_deadline = hours(1);  // copies each database several times
+
+Result<void> pack_file(const fs::path& from, const fs::path& to) {
+    std::ifstream in(from, std::ios::binary);
+    const auto out = QUORATE_TRY(FileWriter::create(to, to.string() + ".part"));
+    store::Packer packer([&](std::string_view bytes) { return out->write(bytes); });
+    std::vector<char> piece(1 << 20);
+    while (in) {
+        in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+        QUORATE_TRY(packer.write({piece.data(), static_cast<std::size_t>(in.gcount())}));
+    }
+    QUORATE_TRY(packer.finish());
+    return out->finish_unsynced();
+}
+
+kubectl::Words volume_read_command(const ClusterRecord& record) {
+    kubectl::Words words{"quorate", "recover", "read", "--lineage", record.lineage.value};
+    words.insert(words.end(), {"--epoch", std::to_string(record.epoch.value)});
+    return words;
+}
+
+class KubectlRestores final : public Restores {
+  public:
+    KubectlRestores(const Remote& remote, const kubectl::Cluster& cluster)
+        : remote_(remote), cluster_(cluster) {}
+
+    Result<std::optional<ClusterRecord>> record() const override {
+        const kube::Names names{cluster_.name(), cluster_.space()};
+        const std::string text =
+            QUORATE_TRY(cluster_.kubectl({"get", "configmap", kube::record_of(names).name,
+                                          "--ignore-not-found", "--output", "json"}));
+        if (text.empty()) return std::optional<ClusterRecord>();
+        return kube::record_in(json_in(text), names);
+    }
+
+    Result<Source> reach(Source source) const override {
+        if (const auto known = record().value_or(std::nullopt); known && is_founded(*known))
+            source.asker = {known->lineage, known->epoch, known->cluster_id, known->home};
+        QUORATE_TRY(reach_store(cluster_, source.place));
+        return source;
+    }
+
+    Result<std::string> keep_plan(const PlannedRestore& planned) const override {
+        const Source& source = planned.plan.source;
+        std::string verb = "restore apply " + source.place;
+        if (!source.name.empty()) verb += " --snapshot " + source.name;
+        if (source.moment.revision.value != 0)
+            verb += " --revision " + std::to_string(source.moment.revision.value);
+        if (!source.private_key.empty()) verb += " --identity " + source.private_key;
+        verb += give_up_option(source.give_up) + " --token " + planned.plan.token;
+        return remote_.command(verb, partial_restore_options(planned.partial));
+    }
+
+    tl::expected<PlannedRestore, Exit> kept_plan() const override {
+        return tl::unexpected(fail(Exit::usage, "no plan is kept; run the command of the plan"));
+    }
+
+    Result<void> upload(const UploadPlace& place, OperationId id,
+                        const RestorePlan& plan) const override {
+        const Scratch packed(plan.source.place + ".packed");
+        QUORATE_TRY(pack_file(plan.source.place, packed.path()));
+        kubectl::Words words{"quorate",
+                             "restore",
+                             "receive",
+                             "--operation=" + std::to_string(id.value),
+                             "--quota=" + std::to_string(place.quota.value),
+                             "--served=" + std::to_string(plan.served.value),
+                             "--parents",
+                             backup::to_json(plan.source.ancestry)};
+        if (const Consent& consent = plan.source.give_up; !consent.empty())
+            words.insert(words.end(), {"--give-up", words_of(consent)});
+        const auto sent =
+            cluster_.send(cluster_.pod(place.seed), words, packed.path(), upload_deadline);
+        if (sent) return {};
+        // The pod's line begins with a path there; a full disk is known by the words after it.
+        Failure failure = sent.error();
+        if (const auto at = failure.what.find("no space left on "); at != std::string::npos)
+            failure = {FailureKind::unavailable, failure.what.substr(at), failure.where};
+        return tl::unexpected(failure);
+    }
+
+    std::vector<SurveyedReplica> survey_volumes(const ClusterRecord& record,
+                                                const fs::path&) const override {
+        const auto survey = [&](Ordinal replica) -> Result<agent::VolumeSurvey> {
+            const std::string text = QUORATE_TRY(cluster_.exec(
+                cluster_.pod(replica), volume_read_command(record), -1, volume_read_deadline));
+            return agent::survey_in(json_in(text));
+        };
+        std::vector<SurveyedReplica> surveyed;
+        for (auto& [replica, answer] : ask_each<agent::VolumeSurvey>(remote_.replicas(), survey))
+            surveyed.push_back({replica.ordinal, std::move(answer)});
+        return surveyed;
+    }
+
+    // The restore checks the snapshot's checksum, so a stream that ends early is noticed.
+    Result<void> write_salvaged(const ClusterRecord& record, const SourceDetails& source,
+                                const fs::path&, const fs::path& to) const override {
+        const FileDescriptor out(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+        if (out.get() < 0) return failed("create", errno, to);
+        kubectl::Words words = volume_read_command(record);
+        words.insert(words.end(), {"--source", source.name, "--digest", source.digest});
+        QUORATE_TRY(
+            cluster_.exec(cluster_.pod(*source.replica), words, out.get(), volume_read_deadline));
+        return {};
+    }
+
+  private:
+    const Remote& remote_;
+    const kubectl::Cluster& cluster_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Restores>> KubectlRemote::restores(const std::string&) const {
+    return std::make_unique<KubectlRestores>(*this, cluster_);
+}
+
+}  // namespace quorate::cli

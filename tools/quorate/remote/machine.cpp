@@ -1,0 +1,94 @@
+#include "tools/quorate/remote/machine.hpp"
+
+#include "adapters/base/files.hpp"
+#include "adapters/pki/pki.hpp"
+#include "adapters/status/status.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/certificates.hpp"
+#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/rollout/request.hpp"
+
+namespace quorate::cli {
+namespace {
+
+class CaDirectory final : public CaStore {
+  public:
+    explicit CaDirectory(MachineRemote& remote) : remote_(remote), layout_(remote.layout()) {}
+
+    Result<pki::Ca> read() override {
+        const auto found = QUORATE_TRY(pki::read_ca(layout_.pki()));
+        if (!found)
+            return refused("has no ca.crt and ca.key; quorate up creates them", layout_.pki());
+        return *found;
+    }
+    Result<void> advance(pki::RolloutPoint point, OperationId rollout) override {
+        return pki::advance_ca(point, rollout, layout_.pki());
+    }
+    bool needs_restarts() const override {
+        return !runs_no_replica(layout_) && kept_setup(layout_).value_or(machine::Setup()).tls;
+    }
+    Exit restart_replicas(const Operation& rollout, Span timeout) override {
+        return roll_out(remote_, {rollout.id, rollout.title}, timeout);
+    }
+    Result<agent::MemberReports> ask_agents() const override {
+        agent::MemberReports agents;
+        for (const AgentStatus& answer : ask_status(layout_))
+            agents.push_back(answer.self);
+        return agents;
+    }
+    std::string for_clients() const override { return files_for_clients(layout_.pki()); }
+
+  private:
+    MachineRemote& remote_;
+    const machine::Layout& layout_;
+};
+
+}  // namespace
+
+std::filesystem::path MachineRemote::journal_folder(Ordinal replica) const {
+    return layout().journal(replica);
+}
+
+std::filesystem::path MachineRemote::etcd_log_file(Ordinal replica) const {
+    return layout().etcd_log(replica);
+}
+
+std::string MachineRemote::dir_option() const { return in_dir(layout()); }
+
+// Works without an agent, which may be unable to run on a full disk.
+Result<std::vector<agent::KeptFolder>> MachineRemote::purge_set_aside(
+    Ordinal replica, const std::vector<std::filesystem::path>& folders) const {
+    if (!present(layout().replica(replica))) return std::vector<agent::KeptFolder>();
+    return agent::kept_after_purge({layout().replica(replica)}, folders);
+}
+
+std::string MachineRemote::name() const { return layout().root(); }
+
+std::vector<Replica> MachineRemote::replicas() const {
+    std::vector<Replica> found;
+    for (Ordinal i{0}; i.value < limits::replicas_max; ++i.value)
+        if (present(layout().replica(i)) || present(layout().socket(i)))
+            found.push_back({i, "replica " + std::to_string(i.value)});
+    return found;
+}
+
+Result<void> MachineRemote::check_owner() const { return must_own(layout()); }
+
+std::optional<std::filesystem::path> MachineRemote::own_folder() const { return layout().root(); }
+
+Result<ClusterStatus> MachineRemote::status() { return cluster_status(layout()); }
+
+Result<ServingMember> MachineRemote::member(MemberChoice choice) {
+    return ready_member(*this, choice, layout().pki(), cluster_name(layout()));
+}
+
+std::unique_ptr<Certificates> MachineRemote::certificates() const {
+    return std::make_unique<LocalCertificates>(layout().pki());
+}
+
+Result<std::unique_ptr<CaStore>> MachineRemote::ca_store(const std::string&) {
+    QUORATE_TRY(check_owner());
+    return std::make_unique<CaDirectory>(*this);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,29 @@
+// The cluster in a directory of `quorate up`: all of its replicas are on this machine.
+#pragma once
+
+#include "tools/quorate/remote/local.hpp"
+
+namespace quorate::cli {
+
+class MachineRemote final : public LocalRemote {
+  public:
+    using LocalRemote::LocalRemote;
+
+    std::filesystem::path journal_folder(Ordinal replica) const override;
+    std::filesystem::path etcd_log_file(Ordinal replica) const override;
+    std::string dir_option() const override;
+    Result<std::vector<agent::KeptFolder>> purge_set_aside(
+        Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
+
+    std::string name() const override;
+    std::vector<Replica> replicas() const override;
+    Result<void> check_owner() const override;
+    std::optional<std::filesystem::path> own_folder() const override;
+    Result<ClusterStatus> status() override;
+    Result<ServingMember> member(MemberChoice choice) override;
+    std::unique_ptr<Certificates> certificates() const override;
+    Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
+};
+
+}  // namespace quorate::cli

@@ -1,0 +1,131 @@
+// MachineRemote::restores(): the volumes are folders, and the plan is kept beside them.
+#include "adapters/base/files.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/machine/desired.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/migration/state.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/restores.hpp"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+class MachineRestores final : public Restores {
+  public:
+    MachineRestores(const MachineRemote& remote, machine::Setup setup)
+        : remote_(remote), layout_(remote.layout()), setup_(std::move(setup)) {}
+
+    Result<std::optional<ClusterRecord>> record() const override {
+        return machine::read_record(layout_.record());
+    }
+
+    Result<Source> reach(Source source) const override {
+        use_remembered_variables(layout_, source.place);
+        source.asker = former_owner(layout_);
+        source.workplace = layout_.root();
+        // `apply` may run in another directory.
+        for (std::string* path : {&source.place, &source.private_key})
+            if (!path->empty() && present(*path)) *path = fs::absolute(*path);
+        return source_for(layout_, source);
+    }
+
+    fs::path spool() const override { return layout_.spool(); }
+
+    Result<void> check_size(const fs::path& snapshot) const override {
+        const Bytes quota = agent::quota_in_force(agent::extra_arguments_of(setup_.choices));
+        QUORATE_TRY(
+            agent::check_size({{layout_.replica(Ordinal{0})}, quota, setup_.tls}, snapshot));
+        return {};
+    }
+
+    // The snapshot is read once more before etcd stops, etcd reads all of it when it starts, and
+    // each other replica gets a copy. To that add two waits of etcd: a leader that is stopped with
+    // all others looks so long for a successor (v3.6.0 server/config/config.go ReqTimeout), and
+    // voters must have been connected for 5 s before it adds a member
+    // (docs/etcd-facts.md#adding-a-member).
+    std::optional<RestoreTime> expected_time(const RestorePreview& preview) const override {
+        const auto desired = machine::read_desired(layout_.desired()).value_or(std::nullopt);
+        const std::uint32_t others = desired && desired->replicas > 1 ? desired->replicas - 1 : 0;
+        const Span away = preview.read + (others > 0 ? seconds(7) : Span{});
+        return RestoreTime{away, preview.read + away + (preview.copied + seconds(5)) * others};
+    }
+
+    Result<std::string> keep_plan(const PlannedRestore& planned) const override {
+        if (planned.partial.selection) QUORATE_TRY(write_selection(layout_, planned.partial));
+        QUORATE_TRY(write_restore_plan(layout_, planned.plan));
+        return "quorate restore apply --token " + planned.plan.token + in_dir(layout_);
+    }
+
+    // The plan stays, so that the command can be repeated however far it came.
+    tl::expected<PlannedRestore, Exit> kept_plan() const override {
+        if (present(migration_files(layout_).request()))
+            return tl::unexpected(
+                fail(Exit::refused,
+                     "a migration into this cluster is running; see quorate migrate status" +
+                         in_dir(layout_)));
+        const auto plan = read_restore_plan(layout_);
+        if (!plan) return tl::unexpected(fail(Exit::usage, plan.error()));
+        use_remembered_variables(layout_, plan->source.place);
+        if (!is_partial_restore(*plan)) return PlannedRestore{*plan};
+        const auto partial = read_selection(layout_);
+        if (!partial) return tl::unexpected(fail(Exit::usage, partial.error()));
+        return PlannedRestore{*plan, *partial};
+    }
+
+    Result<void> upload(const UploadPlace& place, OperationId id,
+                        const RestorePlan& plan) const override {
+        Source source = QUORATE_TRY(source_for(layout_, plan.source));
+        source.quota = place.quota;
+        const disk::Volume volume{layout_.replica(place.seed)};
+        const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_upload(volume, id));
+        QUORATE_TRY(stage_source(staging, volume, source, plan.served, warn));
+        return {};
+    }
+
+    // One after the other, since the copies share one disk.
+    std::vector<SurveyedReplica> survey_volumes(const ClusterRecord& record,
+                                                const fs::path& scratch) const override {
+        std::vector<SurveyedReplica> surveyed;
+        for (const Replica& replica : remote_.replicas()) {
+            const auto volume = volume_of(replica.ordinal, record, scratch);
+            surveyed.push_back({replica.ordinal,
+                                volume ? survey_volume(*volume) : tl::unexpected(volume.error())});
+        }
+        return surveyed;
+    }
+
+    Result<void> write_salvaged(const ClusterRecord& record, const SourceDetails& source,
+                                const fs::path& scratch, const fs::path& to) const override {
+        const agent::SurveyedVolume volume =
+            QUORATE_TRY(volume_of(*source.replica, record, scratch));
+        return write_source(volume, source.name, source.digest, to);
+    }
+
+  private:
+    Result<agent::SurveyedVolume> volume_of(Ordinal replica, const ClusterRecord& record,
+                                            const fs::path& scratch) const {
+        const process::EtcdBinary etcd =
+            QUORATE_TRY(process::find_etcd(etcd_of(setup_, replica).string()));
+        return agent::SurveyedVolume{
+            {layout_.replica(replica)}, record.lineage, record.epoch, etcd, scratch / "replay"};
+    }
+
+    const MachineRemote& remote_;
+    const machine::Layout& layout_;
+    const machine::Setup setup_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Restores>> MachineRemote::restores(const std::string&) const {
+    QUORATE_TRY(check_owner());
+    machine::Setup setup = QUORATE_TRY(kept_setup(layout()));
+    return std::make_unique<MachineRestores>(*this, std::move(setup));
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,97 @@
+#include "tools/quorate/remote/pod.hpp"
+
+#include <cstdlib>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/replica_name.hpp"
+#include "adapters/http/client.hpp"
+#include "adapters/kube/pod_paths.hpp"
+#include "adapters/places/pod/certificates.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/certificates.hpp"
+#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/restores.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span purge_deadline = minutes(5);  // large files take their time to be deleted
+
+std::optional<AgentStatus> status_page(const std::string& host) {
+    return agent::status_in(
+        http::get({host, kube::pod_pages_port, "/status"}, ask_deadline).value_or(""));
+}
+
+// https://HOST:PORT
+std::string host_in(const std::string& url) {
+    const std::size_t from = url.find("://");
+    if (from == std::string::npos) return "";
+    return url.substr(from + 3, url.rfind(':') - from - 3);
+}
+
+// The Secret may have a newer CA than the volume.
+class PodCertificates final : public LocalCertificates {
+  public:
+    PodCertificates() : LocalCertificates(kube::pod_pki_dir) {}
+
+    Result<std::string> renew() const override {
+        QUORATE_TRY(pod::take_ca(kube::pod_pki_dir));
+        return LocalCertificates::renew();
+    }
+};
+
+}  // namespace
+
+std::filesystem::path PodRemote::journal_folder(Ordinal) const { return kube::pod_journal_dir; }
+
+std::filesystem::path PodRemote::etcd_log_file(Ordinal) const { return kube::pod_etcd_log; }
+
+Result<std::vector<agent::KeptFolder>> PodRemote::purge_set_aside(
+    Ordinal replica, const std::vector<std::filesystem::path>& folders) const {
+    const std::string kept =
+        QUORATE_TRY(api::Client(layout().socket(replica)).set_aside(folders, purge_deadline));
+    return agent::kept_folders_in(kept);
+}
+
+// The backup's pod has no replica.
+std::vector<Replica> PodRemote::replicas() const {
+    const std::string text = read_file(layout().pod()).value_or(std::nullopt).value_or("");
+    const auto own = parse_replica_name(text.substr(0, text.find('\n')));
+    if (!own) return {};
+    return {{own->ordinal, "replica " + std::to_string(own->ordinal.value)}};
+}
+
+Result<ClusterStatus> PodRemote::status() {
+    std::vector<AgentStatus> answers = ask_status(layout());
+    // The backup's pod has no agent. This Service leads to any of them.
+    if (const char* agents = std::getenv("QUORATE_AGENTS"); agents != nullptr && answers.empty())
+        if (auto any = status_page(agents)) answers.push_back(std::move(*any));
+    if (answers.empty()) return agent::merge({}, answers);
+    std::vector<std::future<std::optional<AgentStatus>>> asked;
+    for (const MemberReport& other : answers.front().view.members)
+        if (other.ordinal != answers.front().self.ordinal && asked.size() < limits::replicas_max)
+            asked.push_back(std::async(std::launch::async, status_page, host_in(other.client_url)));
+    for (auto& one : asked)
+        if (auto other = one.get()) answers.push_back(std::move(*other));
+    ClusterStatus merged = merge({.authority = lease_holder_in(answers)}, answers);
+    merged.backup_step = agent::backup_step_in_pods;
+    return merged;
+}
+
+Result<ServingMember> PodRemote::member(MemberChoice choice) {
+    return ready_member(*this, choice, kube::pod_pki_dir, std::nullopt);
+}
+
+std::unique_ptr<Certificates> PodRemote::certificates() const {
+    return std::make_unique<PodCertificates>();
+}
+
+Result<std::unique_ptr<CaStore>> PodRemote::ca_store(const std::string& verb) {
+    return refused("is in a pod; use kubectl quorate " + verb, layout().root());
+}
+
+Result<std::unique_ptr<Restores>> PodRemote::restores(const std::string& verb) const {
+    return refused("is in a pod; use kubectl quorate " + verb, layout().root());
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,30 @@
+// The cluster as a command inside one of its pods sees it: the socket of this pod's agent, the
+// files on this pod's volume, and the status pages of the other agents. What concerns all replicas
+// is refused, since it needs kubectl and a person's rights.
+#pragma once
+
+#include "tools/quorate/remote/local.hpp"
+
+namespace quorate::cli {
+
+class PodRemote final : public LocalRemote {
+  public:
+    using LocalRemote::LocalRemote;
+
+    std::filesystem::path journal_folder(Ordinal replica) const override;
+    std::filesystem::path etcd_log_file(Ordinal replica) const override;
+    std::string dir_option() const override { return {}; }
+    Result<std::vector<agent::KeptFolder>> purge_set_aside(
+        Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
+
+    std::string name() const override { return "this pod"; }
+    std::vector<Replica> replicas() const override;
+    bool reaches_all_replicas() const override { return false; }
+    Result<ClusterStatus> status() override;
+    Result<ServingMember> member(MemberChoice choice) override;
+    std::unique_ptr<Certificates> certificates() const override;
+    Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
+};
+
+}  // namespace quorate::cli

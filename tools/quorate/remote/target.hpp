@@ -1,0 +1,84 @@
+// How a person names the cluster of a verb, and the way from those options to its Remote. Each
+// program gives its verbs one kind of Locator.
+//
+//     void add_abort(const Verb& program, NewLocator new_locator) {
+//         auto arguments = std::make_shared<TargetArguments>(new_locator);
+//         const Verb verb = program.add_verb("abort", "cancels the running operation");
+//         arguments->locator->add_options(verb);
+//         verb.runs([arguments] { return abort_operation(*arguments); });
+//     }
+#pragma once
+
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/cli/command_line.hpp"
+#include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+// A Remote, or the exit code after its error was printed.
+class FoundRemote {
+  public:
+    FoundRemote(std::unique_ptr<Remote> remote) : remote_(std::move(remote)) {}
+    FoundRemote(Exit error) : error_(error) {}
+
+    explicit operator bool() const { return remote_ != nullptr; }
+    Remote& operator*() const { return *remote_; }
+    Remote* operator->() const { return remote_.get(); }
+    Exit error() const { return error_; }
+
+  private:
+    std::unique_ptr<Remote> remote_;
+    Exit error_ = Exit::ok;
+};
+
+// `status` has more formats than other verbs.
+enum class Formats { of_results, of_status };
+
+class Locator {
+  public:
+    virtual ~Locator() = default;
+
+    virtual void add_options(const Verb& verb) = 0;
+    // The same for a verb whose subject is a store or a file, and which may need no cluster.
+    virtual void add_options_beside_paths(const Verb& verb) = 0;
+    virtual void add_format(const Verb& verb, OutputFormat& format, Formats formats) const = 0;
+    // Before add_options(), if there is an option that limits each call: its name and its default.
+    virtual void rename_call_timeout(const char* /*option*/) {}
+    virtual void set_call_timeout(const char* /*duration*/) {}
+    // The name that is free for the time to watch an operation: "--timeout" or "--wait".
+    virtual const char* watch_option() const = 0;
+
+    virtual FoundRemote find() const = 0;
+    // Runs `quorate snapshot WORDS` where the store is, and returns its exit code. nullopt: this
+    // process can use the store now. `words`: the verb, the store, and what follows.
+    virtual std::optional<Exit> run_at_store(std::vector<std::string> words) const = 0;
+};
+
+struct TargetArguments {
+    explicit TargetArguments(NewLocator new_locator) : locator(new_locator()) {}
+
+    std::shared_ptr<Locator> locator;
+    std::optional<std::uint32_t> replica;
+    OutputFormat format;
+
+    void add_replica(const Verb& verb, const std::string& help);
+    void add_format(const Verb& verb, Formats formats = Formats::of_results);
+};
+
+enum class Needs { files, agents };
+// Also checks that the cluster has the replica of --replica.
+FoundRemote find_remote(const TargetArguments& arguments, Needs needs);
+
+// The one that --replica names, or else all.
+std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments);
+
+// Prints JSON or YAML when that was requested. False: the caller prints text for people.
+bool printed(const OutputFormat& format, const nlohmann::json& json);
+
+}  // namespace quorate::cli

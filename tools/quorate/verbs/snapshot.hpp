@@ -1,0 +1,16 @@
+// The verbs below `snapshot` that have files of their own.
+#pragma once
+
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+inline constexpr const char* store_help =
+    "file:///path, s3://bucket/prefix, oci://registry/repository, rclone:REMOTE:path, or "
+    "container:///path in a pod";
+
+void add_create(const Verb& snapshot, NewLocator new_locator);
+void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator);
+void add_follow(const Verb& snapshot);
+
+}  // namespace quorate::cli

@@ -1,0 +1,158 @@
+// quorate snapshot create: takes a snapshot from a member of the cluster, or from any etcd.
+#include <iomanip>
+#include <iostream>
+
+#include "adapters/backup/manifest.hpp"
+#include "adapters/backup/prune.hpp"
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/seed/stopped_member.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/snapshot.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct CreateArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
+    std::string store;
+    std::string keep;
+    std::vector<std::string> public_keys;
+    std::string output = "text";
+    Consent give_up;
+    // Instead of the cluster.
+    std::string endpoint;
+    std::string keys;
+    std::string data;
+    std::string etcd;
+};
+
+void warn_of_own_volume(const std::string& store) {
+    if (store.starts_with(store::in_pod) && present(kube::pod_data_dir) &&
+        on_one_mount(store.substr(store::in_pod.size()), kube::pod_data_dir))
+        warn(store +
+             ": is on this replica's volume, so the snapshots would be lost if the volume is lost");
+}
+
+void add_new_snapshot(const Verb& verb, CreateArguments& arguments) {
+    verb.add_option("--keep", arguments.keep,
+                    "retention rules to apply after the snapshot, as for prune");
+    verb.add_option("--encrypt-to", arguments.public_keys,
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program; "
+                    "none: plain beside encrypted snapshots")
+        .one_value_each_time();
+    add_output(verb, arguments.output);
+}
+
+// `workplace`: a directory with room for the whole database. `find`: is called when the store and
+// the rules are known to be right.
+Exit create_snapshot(const CreateArguments& arguments, const std::filesystem::path& workplace,
+                     const std::function<Result<ServingMember>()>& find) {
+    auto store = store::open_store(arguments.store);
+    if (!store) return fail(Exit::usage, store.error());
+    warn_of_own_volume(arguments.store);
+    const auto keep = backup::retention_of(arguments.keep);
+    if (!keep) return fail(Exit::usage, keep.error());
+    const auto member = find();
+    if (!member)
+        return fail(member.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
+                    member.error());
+    const auto protection = protection_of(*member, arguments.public_keys);
+    if (!protection) return fail(Exit::usage, protection.error());
+    if (const auto& port = member->port) {
+        const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*port, seconds(30)));
+        if (auto agreed = check_consent(losses, arguments.give_up, port->url); !agreed)
+            return fail(Exit::refused, agreed.error());
+    }
+    const Instant began = clock::since_boot();
+    const auto made = member->client ? backup::take_snapshot(*member->client, member->origin,
+                                                             **store, workplace, *protection)
+                                     : backup::take_snapshot(member->snapshot, member->origin,
+                                                             **store, *protection);
+    if (!made && made.error().where == "the store")
+        return fail(Exit::usage, arguments.store + ": " + made.error().what);
+    if (!made) return fail(Exit::failed, made.error());
+    const backup::Manifest& taken = made->manifest;
+    if (auto tidy = tidy_after(taken, **store, *keep, warn); !tidy)
+        return fail(Exit::failed, tidy.error());
+    if (arguments.output == "json") {
+        std::cout << backup::to_json(taken) << std::flush;
+        return Exit::ok;
+    }
+    const auto seconds_taken = static_cast<double>((clock::since_boot() - began).us) / 1e6;
+    std::cout << taken.name << ": revision " << taken.content.revision.value << ", "
+              << render_keys(taken.content.keys) << ", " << render_size(taken.size) << " from "
+              << render_size(taken.db_size) << ", " << std::fixed << std::setprecision(1)
+              << seconds_taken << " s, "
+              << (taken.proof ? "matches " + member->origin.member + " by hash"
+                              : "not compared: " + member->origin.member + " returned no hash")
+              << std::endl;
+    return Exit::ok;
+}
+
+Exit create_from_cluster(const CreateArguments& arguments) {
+    std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
+    if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
+    for (const std::string& key : arguments.public_keys)
+        words.insert(words.end(), {"--encrypt-to", key});
+    if (const auto exit = arguments.locator->run_at_store(words)) return *exit;
+    const auto target = find_remote(arguments, Needs::agents);
+    if (!target) return target.error();
+    return create_snapshot(arguments, workplace_of(*target),
+                           [&] { return target->member(MemberChoice::any); });
+}
+
+Exit create_from_any_etcd(const CreateArguments& arguments) {
+    if (arguments.endpoint.empty() && arguments.data.empty()) return create_from_cluster(arguments);
+    std::error_code error;
+    const std::filesystem::path workplace = std::filesystem::temp_directory_path(error);
+    const Scratch scratch(scratch_path(workplace, "snapshot"));
+    return create_snapshot(arguments, workplace, [&] {
+        return arguments.data.empty()
+                   ? backup::member_at(arguments.endpoint, arguments.keys, scratch.path())
+                   : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
+                                            arguments.give_up);
+    });
+}
+
+}  // namespace
+
+void add_create(const Verb& snapshot, NewLocator new_locator) {
+    auto arguments = std::make_shared<CreateArguments>(new_locator);
+    const Verb verb = snapshot.add_verb("create", "takes a snapshot from a ready pod");
+    verb.add_option("store", arguments->store, store_help).required();
+    arguments->locator->add_options(verb);
+    add_new_snapshot(verb, *arguments);
+    verb.runs([arguments] { return create_from_cluster(*arguments); });
+}
+
+void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
+    auto arguments = std::make_shared<CreateArguments>(new_locator);
+    const Verb verb = snapshot.add_verb("create", "takes a snapshot from a serving member");
+    verb.add_option("store", arguments->store, store_help).required();
+    arguments->locator->add_options(verb);
+    verb.add_option(
+        "--endpoint", arguments->endpoint,
+        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option(
+            "--keys", arguments->keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
+        .needs("--endpoint");
+    verb.add_option("--data", arguments->data,
+                    "data directory of a stopped member, or DIR/replica-K")
+        .excludes({"--endpoint"});
+    verb.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
+        .needs("--data");
+    add_give_up(verb, arguments->give_up);
+    add_new_snapshot(verb, *arguments);
+    verb.runs([arguments] { return create_from_any_etcd(*arguments); });
+}
+
+}  // namespace quorate::cli
