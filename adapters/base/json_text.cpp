@@ -1,8 +1,8 @@
-#include "adapters/json/text.hpp"
+#include "adapters/base/json_text.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include "adapters/json/reader.hpp"
+#include "adapters/base/json_reader.hpp"
 
 namespace quorate {
 namespace {

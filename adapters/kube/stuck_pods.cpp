@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "adapters/json/field.hpp"
+#include "adapters/base/json_field.hpp"
 
 namespace quorate::kube {
 namespace {

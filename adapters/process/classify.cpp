@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "adapters/json/ordered_reader.hpp"
+#include "adapters/base/ordered_json_reader.hpp"
 
 namespace quorate::process {
 namespace {

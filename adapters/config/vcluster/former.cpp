@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "adapters/json/reader.hpp"
+#include "adapters/base/json_reader.hpp"
 
 namespace quorate::vcluster {
 namespace {

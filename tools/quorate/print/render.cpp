@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "adapters/json/text.hpp"
+#include "adapters/base/json_text.hpp"
 
 namespace quorate::cli {
 namespace {

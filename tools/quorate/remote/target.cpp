@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "adapters/json/text.hpp"
+#include "adapters/base/json_text.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/words.hpp"
 
