@@ -7,6 +7,8 @@ namespace quorate::kube_e2e {
 namespace {
 
 struct LongKilledOperations : Lifecycle {
+    LongKilledOperations() { pause_of_writer = std::chrono::milliseconds(200); }
+
     std::string must_plugin(const Words& words) {
         const Ran ran = run(cluster().plugin(words));
         EXPECT_EQ(ran.status, 0) << ran.out << ran.err;
@@ -62,14 +64,13 @@ TEST_F(LongKilledOperations, AnotherImageAndSettingReachEveryPod) {
     const Words ids = cluster().member_ids(3);
     std::size_t round = 0;
     for (RandomKills kills(cluster()); kills.needs_round(); ++round) {
-        const std::string count = std::to_string(7000 + round);
-        cluster().upgrade(
-            {"quorate.image.tag=" + tags[round % 2], "quorate.settings.snapshot_count=" + count});
+        const std::string flag = "--max-wals=" + std::to_string(10 + round);
+        cluster().upgrade({"quorate.image.tag=" + tags[round % 2],
+                           "controlPlane.backingStore.etcd.embedded.extraArgs={" + flag + "}"});
         kills.disturb([&] { return all_pods_are_replaced(); });
         for (const int i : {0, 1, 2}) {
             const std::string etcd = std::to_string(cluster().process_in(i, "etcd"));
-            EXPECT_NE(text_of("/proc/" + etcd + "/cmdline").find("--snapshot-count=" + count),
-                      std::string::npos);
+            EXPECT_NE(text_of("/proc/" + etcd + "/cmdline").find(flag), std::string::npos);
         }
         EXPECT_EQ(cluster().member_ids(3), ids);
         expect_writes_go_on();

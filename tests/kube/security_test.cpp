@@ -156,11 +156,15 @@ TEST_F(Rights, EachVerbIsNeeded) {
         // An agent needs authority to add a member, and then reads the record before it writes it.
         const bool by_authority =
             right.resource == "leases" || (right.resource == "configmaps" && right.verb == "get");
-        const int before = by_authority ? 1 : 0;
+        const bool by_rotation = right.resource == "secrets" && right.verb == "update";
+        const int before = by_authority || by_rotation ? 1 : 0;
         install({.replicas = before});
         if (before > 0) cluster().await_steady(before);
         take(right);
-        cluster().scale(before + 1);
+        if (by_rotation)
+            run(cluster().plugin({"certificates", "rotate", "--authority", "--wait", "1s"}));
+        else
+            cluster().scale(before + 1);
         cluster().await("words about " + right.verb + " of " + right.resource,
                         [&] { return is_missed(right); });
     }
@@ -178,6 +182,8 @@ TEST_F(Rights, NoOtherVerbIsUsed) {
     cluster().await_steady(3);
     cluster().scale(1);
     cluster().await_steady(1);
+    const Ran rotated = run(cluster().plugin({"certificates", "rotate", "--authority"}));
+    EXPECT_EQ(rotated.status, 0) << rotated.err;
     std::set<std::string> granted_words;
     for (const Right& right : granted())
         granted_words.insert(right.verb + " " + right.resource);

@@ -6,9 +6,6 @@
 namespace quorate::kube_e2e {
 namespace {
 
-// Some writes are always in flight, but so few that all can be read back after minutes.
-constexpr std::chrono::milliseconds pause_of_writer{40};
-
 // Scaling.OneThreeFive -> scaling-one-three-five, as long as a namespace's name may be.
 std::string kebab(const testing::TestInfo& test) {
     std::string text;

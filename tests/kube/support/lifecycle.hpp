@@ -30,6 +30,9 @@ class Lifecycle : public testing::Test {
     // There was no forced rebuild.
     void expect_epoch_one() { EXPECT_EQ(cluster().record().epoch, Epoch{1}); }
 
+    // Some writes are always in flight, but so few that all can be read back after minutes.
+    std::chrono::milliseconds pause_of_writer{40};
+
   private:
     std::optional<Cluster> cluster_;
     std::optional<e2e::Writer> writer_;
