@@ -109,6 +109,10 @@ TEST_F(Outliving, AfterAllOfQuorateWasKilledUpAdoptsEtcdAndDownEndsIt) {
     cluster().await_steady(1);
     EXPECT_EQ(cluster().etcd_pid(0), etcd);
     kill_quorate();
+    const Ran status = cluster().command({"status"});
+    EXPECT_EQ(status.status, 3);
+    EXPECT_NE(status.err.find("etcd still runs without agents (replica 0)"), std::string::npos)
+        << status.err;
     cluster().stop_all();
     EXPECT_FALSE(alive(etcd));
     cluster().start();

@@ -7,6 +7,9 @@
 #include <cstdlib>
 
 #include "adapters/base/files.hpp"
+#include "adapters/process/recorded_process.hpp"
+#include "core/base/limits.hpp"
+#include "core/findings.hpp"
 #include "tools/cli/printable.hpp"
 
 namespace quorate::cli {
@@ -26,6 +29,17 @@ std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
     struct stat found {};
     if (::stat(path.c_str(), &found) != 0 || found.st_uid == ::geteuid()) return std::nullopt;
     return found.st_uid;
+}
+
+// etcd outlives its agent and `up` when those are killed. Empty: none has.
+std::string etcd_without_agents(const machine::Layout& layout) {
+    std::vector<Ordinal> replicas;
+    for (Ordinal i{0}; i.value < limits::replicas_max; ++i.value)
+        if (!is_held(layout.agent_lock(i)) && process::running_process(layout.etcd_pid(i)))
+            replicas.push_back(i);
+    if (replicas.empty()) return {};
+    return "etcd still runs without agents (" + named(replicas) +
+           "); it serves while it has a quorum, but nothing repairs it";
 }
 
 }  // namespace
@@ -73,11 +87,13 @@ Result<void> must_be_home(const machine::Layout& layout) {
 
 Result<pid_t> must_run(const machine::Layout& layout) {
     if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
-    const auto pid = running_up(layout);
-    if (!pid)
-        return unavailable("the cluster is not running; start it with quorate up" + in_dir(layout),
+    if (const auto pid = running_up(layout)) return *pid;
+    const std::string up = "quorate up" + in_dir(layout);
+    if (const std::string state = etcd_without_agents(layout); !state.empty())
+        return unavailable(state + "; start the agents with " + up +
+                               ", or stop etcd with quorate down" + in_dir(layout),
                            layout.root());
-    return *pid;
+    return unavailable("the cluster is not running; start it with " + up, layout.root());
 }
 
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
