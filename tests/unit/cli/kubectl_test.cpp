@@ -350,25 +350,23 @@ TEST(KubectlPolicy, IsRefusedDuringARollout) {
 }
 
 TEST(KubectlPolicy, APodThatIsAnotherOrWasRestartedIsLost) {
-    const std::vector<Json> before = {running("db-0"), running("db-1")};
-    const std::vector<Kept> kept = kept_in(before);
-    EXPECT_EQ(lost_of(kept, before), "");
-    std::vector<Json> now = before;
-    now[1]["status"]["containerStatuses"][0]["restartCount"] = 3;
-    EXPECT_EQ(lost_of(kept, now), "db-1 was restarted");
-    now[1] = before[1];
-    now[1]["metadata"]["uid"] = "another";
-    EXPECT_EQ(lost_of(kept, now), "db-1 was replaced by a new pod");
-    EXPECT_EQ(lost_of(kept, {before[0]}), "db-1 no longer exists");
+    const PodStates kept = {pod_state_in(running("db-0")), pod_state_in(running("db-1"))};
+    EXPECT_EQ(lost_of(kept, kept), "");
+    Json pod = running("db-1");
+    pod["status"]["containerStatuses"][0]["restartCount"] = 3;
+    EXPECT_EQ(lost_of(kept, {kept[0], pod_state_in(pod)}), "db-1 was restarted");
+    pod["metadata"]["uid"] = "another";
+    EXPECT_EQ(lost_of(kept, {kept[0], pod_state_in(pod)}), "db-1 was replaced by a new pod");
+    EXPECT_EQ(lost_of(kept, {kept[0]}), "db-1 no longer exists");
 }
 
 TEST(KubectlPolicy, APodIsTakenOverWhenTheNewSetControlsIt) {
-    std::vector<Json> pods = {running("db-0")};
-    const std::vector<Kept> kept = kept_in(pods);
-    EXPECT_FALSE(all_owned(kept, pods, "u2"));
-    pods[0]["metadata"]["ownerReferences"] = {{{"uid", "u2"}, {"controller", true}}};
-    EXPECT_TRUE(all_owned(kept, pods, "u2"));
-    EXPECT_FALSE(all_owned(kept, pods, "u1"));
+    Json pod = running("db-0");
+    const PodStates kept = {pod_state_in(pod)};
+    EXPECT_FALSE(all_owned(kept, kept, "u2"));
+    pod["metadata"]["ownerReferences"] = {{{"uid", "u2"}, {"controller", true}}};
+    EXPECT_TRUE(all_owned(kept, {pod_state_in(pod)}, "u2"));
+    EXPECT_FALSE(all_owned(kept, {pod_state_in(pod)}, "u1"));
 }
 
 TEST(KubectlPlugin, IsTheProgramByItsOtherName) {

@@ -12,27 +12,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-std::int64_t restarts_of(const Json& pod) {
-    std::int64_t restarts = 0;
-    for (const Json& status : pod.value("/status/containerStatuses"_json_pointer, Json::array()))
-        restarts += status.value("restartCount", std::int64_t{0});
-    return restarts;
-}
-
-const Json* find(const std::vector<Json>& pods, const std::string& name) {
-    const auto found = std::find_if(pods.begin(), pods.end(), [&](const Json& pod) {
-        return pod.is_object() && pod["metadata"]["name"] == name;
-    });
-    return found == pods.end() ? nullptr : &*found;
-}
-
-bool is_owned(const Json& pod, const std::string& owner) {
-    const Json owners = pod.value("/metadata/ownerReferences"_json_pointer, Json::array());
-    return std::any_of(owners.begin(), owners.end(), [&](const Json& reference) {
-        return reference.value("uid", "") == owner && reference.value("controller", false);
-    });
-}
-
 }  // namespace
 
 Json recreated(const Json& statefulset, const std::string& policy) {
@@ -74,38 +53,44 @@ std::string policy_refusal(const Json& statefulset) {
     return "";
 }
 
-std::string pods_refusal(const std::vector<Json>& pods) {
+PodState pod_state_in(const Json& pod) {
+    PodState state{text_field(pod, "/metadata/name"), text_field(pod, "/metadata/uid"), ""};
+    for (const Json& owner : field(pod, "/metadata/ownerReferences"))
+        if (field(owner, "/controller") == true) state.controller = text_field(owner, "/uid");
+    for (const Json& container : field(pod, "/status/containerStatuses"))
+        state.restarts += number_field(container, "/restartCount");
+    state.is_ready = kube::is_ready(pod);
+    state.is_terminating = !field(pod, "/metadata/deletionTimestamp").is_null();
+    return state;
+}
+
+std::string pods_refusal(const PodStates& pods) {
     // Only a pod that is ready has an etcd that the quorum can miss.
-    for (const Json& pod : pods)
-        if (!field(pod, "/metadata/deletionTimestamp").is_null() && kube::is_ready(pod))
-            return text_field(pod, "/metadata/name") +
-                   " is terminating; try again when it has been replaced";
+    for (const PodState& pod : pods)
+        if (pod.is_terminating && pod.is_ready)
+            return pod.name + " is terminating; try again when it has been replaced";
     return "";
 }
 
-std::vector<Kept> kept_in(const std::vector<Json>& pods) {
-    std::vector<Kept> kept;
-    for (const Json& pod : pods)
-        if (pod.is_object() && !pod["metadata"].contains("deletionTimestamp"))
-            kept.push_back({pod["metadata"]["name"], pod["metadata"]["uid"], restarts_of(pod)});
-    return kept;
+PodStates kept_in(PodStates pods) {
+    std::erase_if(pods, [](const PodState& pod) { return pod.is_terminating; });
+    return pods;
 }
 
-std::string lost_of(const std::vector<Kept>& before, const std::vector<Json>& now) {
-    for (const Kept& kept : before) {
-        const Json* pod = find(now, kept.name);
-        if (pod == nullptr) return kept.name + " no longer exists";
-        if ((*pod)["metadata"]["uid"] != kept.uid) return kept.name + " was replaced by a new pod";
-        if (restarts_of(*pod) != kept.restarts) return kept.name + " was restarted";
+std::string lost_of(const PodStates& kept, const PodStates& now) {
+    for (const PodState& before : kept) {
+        const auto pod = std::ranges::find(now, before.name, &PodState::name);
+        if (pod == now.end()) return before.name + " no longer exists";
+        if (pod->uid != before.uid) return before.name + " was replaced by a new pod";
+        if (pod->restarts != before.restarts) return before.name + " was restarted";
     }
     return "";
 }
 
-bool all_owned(const std::vector<Kept>& before, const std::vector<Json>& now,
-               const std::string& owner) {
-    return std::all_of(before.begin(), before.end(), [&](const Kept& kept) {
-        const Json* pod = find(now, kept.name);
-        return pod != nullptr && is_owned(*pod, owner);
+bool all_owned(const PodStates& kept, const PodStates& now, const std::string& owner) {
+    return std::ranges::all_of(kept, [&](const PodState& before) {
+        const auto pod = std::ranges::find(now, before.name, &PodState::name);
+        return pod != now.end() && pod->controller == owner;
     });
 }
 

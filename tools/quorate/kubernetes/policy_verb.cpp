@@ -20,8 +20,7 @@ std::string in_kubernetes(const std::string& policy) {
     return policy == "parallel" ? "Parallel" : "OrderedReady";
 }
 
-void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
-                const std::vector<Kept>& kept) {
+void print_plan(const Cluster& cluster, const PolicyArguments& arguments, const PodStates& kept) {
     const std::string policy = in_kubernetes(arguments.policy);
     std::cout << cluster.name() << " will change from "
               << cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") << " to "
@@ -30,7 +29,7 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments,
               << "  2. it is deleted, but its pods are not\n"
               << "  3. it is created again with " << policy << ", and adopts the pods\n"
               << "  4. these pods are checked to confirm that none was replaced or restarted:";
-    for (const Kept& one : kept)
+    for (const PodState& one : kept)
         std::cout << " " << one.name;
     std::cout << "\nThen set controlPlane.statefulSet.scheduling.podManagementPolicy: " << policy
               << " in the release's values:\n"
@@ -71,9 +70,9 @@ Exit policy(const PolicyArguments& arguments) {
     }
     if (const std::string refusal = policy_refusal(cluster->statefulset()); !refusal.empty())
         return fail(Exit::refused, cluster->name() + ": " + refusal);
-    if (const std::string why = pods_refusal(objects_of(cluster->pods())); !why.empty())
+    if (const std::string why = pods_refusal(states_of(cluster->pods())); !why.empty())
         return fail(Exit::refused, cluster->name() + ": " + why);
-    const std::vector<Kept> kept = kept_in(objects_of(cluster->pods()));
+    const PodStates kept = kept_in(states_of(cluster->pods()));
     if (!arguments.token.empty()) return apply_policy(*cluster, arguments, *wait);
     print_plan(*cluster, arguments, kept);
     return Exit::ok;

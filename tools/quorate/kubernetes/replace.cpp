@@ -1,7 +1,6 @@
 #include "tools/quorate/kubernetes/replace.hpp"
 
 #include <iostream>
-#include <thread>
 
 #include "adapters/base/json_field.hpp"
 #include "adapters/base/json_text.hpp"
@@ -11,8 +10,6 @@
 
 namespace quorate::cli::kubectl {
 namespace {
-
-constexpr auto controllers_period = std::chrono::milliseconds(500);
 
 Json delete_options(const Json& statefulset) {
     return {{"apiVersion", "v1"},
@@ -27,10 +24,6 @@ std::string delete_path(const Cluster& cluster) {
     return "/apis/apps/v1/namespaces/" + cluster.space() + "/statefulsets/" + cluster.name();
 }
 
-std::chrono::steady_clock::time_point deadline_after(Span wait) {
-    return std::chrono::steady_clock::now() + std::chrono::microseconds(wait.us);
-}
-
 std::string line_to_continue(const Cluster& cluster, const UnfinishedChange& change) {
     std::string line;
     for (const std::string& word : command_to_continue(cluster, change))
@@ -38,16 +31,16 @@ std::string line_to_continue(const Cluster& cluster, const UnfinishedChange& cha
     return line;
 }
 
-Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
-            std::chrono::steady_clock::time_point until) {
+Exit verify_pods(const Cluster& cluster, Polling& polling) {
+    const PodStates kept = kept_in(states_of(cluster.pods()));
     std::string lost;
-    const bool owned = eventually(until, [&] {
+    const bool owned = polling.until([&] {
         const auto statefulset = cluster.statefulset_now();
         const auto pods = cluster.pods_now();
         if (!statefulset || !pods || statefulset->is_null()) return false;
-        const std::vector<Json> now = objects_of(*pods);
+        const PodStates now = states_of(*pods);
         lost = lost_of(kept, now);
-        return !lost.empty() || all_owned(kept, now, (*statefulset)["metadata"]["uid"]);
+        return !lost.empty() || all_owned(kept, now, text_field(*statefulset, "/metadata/uid"));
     });
     if (!lost.empty())
         return fail(Exit::failed, lost +
@@ -64,11 +57,11 @@ Exit verify(const Cluster& cluster, const std::vector<Kept>& kept,
 
 // The deletion of the old StatefulSet may be under way or over.
 Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
-    const auto until = deadline_after(wait);
+    Polling polling = polling_of_controllers(wait);
     const std::string uid = text_field(cluster.statefulset(), "/metadata/uid");
     const std::string to_continue =
         "; the pods keep running; to continue, run: " + line_to_continue(cluster, change);
-    const bool gone = eventually(until, [&] {
+    const bool gone = polling.until([&] {
         const auto now = cluster.statefulset_now();
         return now && (now->is_null() || text_field(*now, "/metadata/uid") != uid);
     });
@@ -79,7 +72,7 @@ Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, 
     const Json wanted = recreated(change.statefulset);
     std::string refusal;
     Json created;
-    const bool exists = eventually(until, [&] {
+    const bool exists = polling.until([&] {
         const auto made = cluster.kubectl({"create", "--filename", "-"}, json_line(wanted));
         if (!made) refusal = made.error().what;
         created = cluster.statefulset_now().value_or(Json());
@@ -97,24 +90,16 @@ Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, 
                         "suspend that program" +
                             to_continue);
     std::cout << "created the new StatefulSet" << std::endl;
-    return verify(cluster, kept_in(objects_of(cluster.pods())), until);
+    return verify_pods(cluster, polling);
 }
 
 }  // namespace
 
-std::vector<Json> objects_of(const std::vector<Pod>& pods) {
-    std::vector<Json> objects;
+PodStates states_of(const std::vector<Pod>& pods) {
+    PodStates states;
     for (const Pod& pod : pods)
-        objects.push_back(pod.object);
-    return objects;
-}
-
-bool eventually(std::chrono::steady_clock::time_point until, const std::function<bool()>& done) {
-    while (!done()) {
-        if (std::chrono::steady_clock::now() > until) return false;
-        std::this_thread::sleep_for(controllers_period);  // kubectl reports no event for it
-    }
-    return true;
+        if (pod.object.is_object()) states.push_back(pod_state_in(pod.object));
+    return states;
 }
 
 tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,

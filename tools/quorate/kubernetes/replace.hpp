@@ -4,10 +4,9 @@
 // (unfinished_change.hpp), so that anyone can continue if this program is interrupted.
 #pragma once
 
-#include <chrono>
-#include <functional>
-
+#include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {
@@ -24,9 +23,10 @@ Exit check_replacement(const Cluster& cluster, const Json& statefulset);
 // changed since `cluster` read it. Prints each step. The caller clears the note.
 Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait);
 
-std::vector<Json> objects_of(const std::vector<Pod>& pods);
+// Of those that exist.
+PodStates states_of(const std::vector<Pod>& pods);
 
-// Polls until `done`. False: the time ran out.
-bool eventually(std::chrono::steady_clock::time_point until, const std::function<bool()>& done);
+// For waits on the controllers of Kubernetes, whose steps kubectl reports no event for.
+inline Polling polling_of_controllers(Span timeout) { return {timeout, milliseconds(500)}; }
 
 }  // namespace quorate::cli::kubectl

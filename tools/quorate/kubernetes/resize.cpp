@@ -135,7 +135,7 @@ class Resize {
 
     Exit await_volumes() const {
         std::string late;
-        const bool grown = eventually(deadline(), [&] {
+        const bool grown = polling_of_controllers(wait_).until([&] {
             const auto claims = data_claims_of(cluster_);
             if (!claims) return false;
             late.clear();
@@ -158,7 +158,7 @@ class Resize {
         if (recreated(now->statefulset()) != recreated(cluster_.statefulset()))
             return fail(Exit::refused,
                         "the StatefulSet was changed in the meantime; repeat this command");
-        if (const std::string why = pods_refusal(objects_of(now->pods())); !why.empty())
+        if (const std::string why = pods_refusal(states_of(now->pods())); !why.empty())
             return fail(Exit::refused, why);
         return replace_statefulset(*now, {command(), replacement}, wait_);
     }
@@ -178,7 +178,7 @@ class Resize {
         if (const auto cleared = clear_change(cluster_); !cleared)
             return print_failure(cleared.error(), cluster_.spoken());
         std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;
-        const bool rolled = eventually(deadline(), [&] {
+        const bool rolled = polling_of_controllers(wait_).until([&] {
             now = cluster_.statefulset_now();
             return now && now->is_object() && policy_refusal(*now).empty() &&
                    number_field(*now, "/status/readyReplicas") ==
@@ -189,10 +189,6 @@ class Resize {
                     "the volumes have grown, but the rollout has not ended after " +
                         arguments_.wait + "; it continues by itself; see " +
                         cluster_.command("status"));
-    }
-
-    std::chrono::steady_clock::time_point deadline() const {
-        return std::chrono::steady_clock::now() + std::chrono::microseconds(wait_.us);
     }
 
     const Cluster& cluster_;

@@ -1,13 +1,11 @@
 #include "tools/quorate/restore/await_backup.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include "adapters/backup/deletion.hpp"
-#include "adapters/clock/clock.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -51,12 +49,11 @@ void await_deletion_in_backup(Source& source, const ServingMember& member) {
     const auto store = store::open_store(source.place);
     if (!store) return;
     const Revision served = member.client->status(seconds(10)).revision;
-    const Instant deadline = clock::since_boot() + backup_delay_max;
-    auto stored = stored_revision(**store, member.origin);
-    while (stored && *stored < served && clock::since_boot() < deadline) {
-        std::this_thread::sleep_for(std::chrono::seconds(1));  // a store sends no events
+    std::optional<Revision> stored;
+    Polling(backup_delay_max, seconds(1)).until([&] {
         stored = stored_revision(**store, member.origin);
-    }
+        return !stored || *stored >= served;
+    });
     // The member's history says nothing about a cluster or a timeline that was chosen by name.
     if (!stored || *stored >= served || !source.cluster.empty() || !source.timeline.empty()) return;
     const std::string behind = source.place + ": ends at revision " +

@@ -1,14 +1,13 @@
 #include <signal.h>
 
-#include <chrono>
 #include <iostream>
-#include <thread>
 
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/places/machine/supervisor.hpp"
 #include "core/findings.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -43,12 +42,7 @@ void print_what_remains(const machine::Layout& layout) {
 
 // `up` releases the lock when it and all its agents have ended.
 bool gone_in_time(const machine::Layout& layout, pid_t pid, Span patience) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::microseconds(patience.us);
-    while (running_up(layout) == pid) {
-        if (std::chrono::steady_clock::now() >= deadline) return false;
-        std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    return true;
+    return Polling(patience, milliseconds(50)).until([&] { return running_up(layout) != pid; });
 }
 
 Exit down(const std::string& dir) {

@@ -2,10 +2,10 @@
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/checks.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/up/checks.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -50,9 +50,7 @@ Exit scale(const ScaleArguments& arguments) {
     desired.replicas = replicas;
     if (auto written = machine::write_desired(layout.desired(), desired); !written)
         return fail(Exit::failed, written.error());
-    if (replicas > 0 && replicas % 2 == 0)
-        warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
-             std::to_string(replicas - 1) + "; an odd number is better");
+    warn_of_even_count(replicas);
     if (!arguments.wait) return Exit::ok;
     MachineRemote target(layout);
     return await(target, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);

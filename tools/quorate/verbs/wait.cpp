@@ -1,7 +1,7 @@
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/checks.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/up/checks.hpp"
 
 namespace quorate::cli {
 namespace {

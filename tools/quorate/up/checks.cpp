@@ -1,4 +1,4 @@
-#include "tools/quorate/checks.hpp"
+#include "tools/quorate/up/checks.hpp"
 
 #include <unistd.h>
 
@@ -10,6 +10,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/client_env.hpp"
 #include "core/base/limits.hpp"
+#include "tools/cli/exit.hpp"
 #include "tools/cli/ports.hpp"
 
 namespace quorate::cli {
@@ -135,6 +136,12 @@ Result<void> check_space(const machine::Layout& layout, std::uint32_t replicas) 
     auto room = check_room(layout.root(), needed);
     if (!room) room.error().what += ", or choose another directory with --dir";
     return room;
+}
+
+void warn_of_even_count(std::uint32_t replicas) {
+    if (replicas > 0 && replicas % 2 == 0)
+        warn(std::to_string(replicas) + " replicas tolerate no more failures than a cluster of " +
+             std::to_string(replicas - 1) + "; an odd number is better");
 }
 
 }  // namespace quorate::cli

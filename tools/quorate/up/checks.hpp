@@ -25,4 +25,6 @@ Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal,
 // The disk has room for the files that new replicas preallocate.
 Result<void> check_space(const machine::Layout& layout, std::uint32_t replicas);
 
+void warn_of_even_count(std::uint32_t replicas);
+
 }  // namespace quorate::cli

@@ -1,0 +1,248 @@
+#include "tools/quorate/up/plan.hpp"
+
+#include "adapters/base/files.hpp"
+#include "adapters/config/quota.hpp"
+#include "adapters/machine/record.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/machine/client_env.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/up/checks.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::uint32_t default_replicas = 3;
+
+// The backup is kept apart from the other settings (backup_setup.hpp), so it leaves `choices`.
+Result<machine::BackupPlan> settle_backup(const std::string& wanted, const machine::Layout& layout,
+                                          const std::optional<machine::Setup>& before,
+                                          agent::Choices& choices) {
+    if (!wanted.empty()) choices.backup_store = wanted;
+    machine::BackupChange change = machine::backup_change_of(choices);
+    change.tolerates_outage = true;
+    for (std::string* setting :
+         {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
+          &choices.backup_drill, &choices.backup_encrypt_to})
+        setting->clear();
+    return plan_backup(
+        layout, change, warn,
+        before ? machine::backup_change_of(before->choices) : machine::BackupChange());
+}
+
+// Applies --unset and --set to the earlier assignments.
+Result<machine::Assignments> assignments_of(const UpArguments& arguments,
+                                            machine::Assignments all) {
+    for (const std::string& key : arguments.unset)
+        if (all.erase(key) == 0)
+            return refused(key.starts_with("backup_")
+                               ? "use --set " + key + "=none instead"
+                               : "\"" + key + "\" was not given with --set before",
+                           "--unset");
+    const auto given = machine::parse_assignments(arguments.set);
+    if (!given) return refused(given.error().what, "--set");
+    for (const auto& [key, value] : *given)
+        all[key] = value;
+    return all;
+}
+
+Result<agent::Choices> choices_of(const machine::Assignments& assigned,
+                                  const machine::Layout& layout) {
+    agent::Choices choices;
+    if (auto read = agent::set_from_yaml(choices, layout.config()); !read)
+        return tl::unexpected(read.error());
+    for (const auto& [key, value] : assigned)
+        if (auto done = agent::set(choices, key, value); !done)
+            return refused(done.error().what, "--set");
+    QUORATE_TRY(machine::check_choices(choices));
+    return choices;
+}
+
+// Peer URLs and certificates are part of the members' data, so they cannot change.
+Result<void> keep_what_stays(const UpArguments& arguments, const machine::Setup& before,
+                             machine::Setup& setup) {
+    if (arguments.port_base && *arguments.port_base != before.port_base)
+        return refused("this cluster was created with --port-base " +
+                           std::to_string(before.port_base) + "; use that value, or another --dir",
+                       "--port-base " + std::to_string(*arguments.port_base));
+    if (arguments.no_tls && before.tls)
+        return refused("this cluster was created with TLS; omit this option, or use another --dir",
+                       "--no-tls");
+    setup.port_base = before.port_base;
+    setup.tls = before.tls;
+    return {};
+}
+
+// When cluster/setup.json is lost, only the ports are known. Settings that were given with --set
+// are lost.
+Result<std::optional<machine::Setup>> former_setup(const machine::Layout& layout) {
+    auto setup = machine::read_setup(layout.setup());
+    if (!setup || *setup) return setup;
+    const auto known = former_addresses(layout);
+    if (!known) return std::optional<machine::Setup>();
+    warn(layout.setup().string() + " is missing; using the cluster's previous ports, starting at " +
+         std::to_string(known->port_base) + ", and the settings in quorate.yaml");
+    machine::Setup found;
+    found.tls = known->tls;
+    found.port_base = known->port_base;
+    return std::optional(found);
+}
+
+Result<Desired> desired_of(const UpArguments& arguments, const machine::Layout& layout) {
+    Desired desired{default_replicas, PodManagement::parallel};
+    auto before = machine::read_desired(layout.desired());
+    if (!before) return tl::unexpected(before.error());
+    if (*before)
+        desired = **before;
+    else if (const auto known = former_addresses(layout))
+        desired.replicas = known->replicas;
+    if (arguments.replicas) desired.replicas = static_cast<std::uint32_t>(*arguments.replicas);
+    if (arguments.policy && *arguments.policy != "ordered" && *arguments.policy != "parallel")
+        return refused("\"" + *arguments.policy + "\" is neither ordered nor parallel", "--policy");
+    if (arguments.policy)
+        desired.policy =
+            *arguments.policy == "ordered" ? PodManagement::ordered : PodManagement::parallel;
+    return desired;
+}
+
+// Where a machine was lost, a script starts the new one with the old command.
+Result<void> check_empty_beginning(const UpArguments& arguments, const UpPlan& plan) {
+    const std::string& store = plan.backup.settings.store;
+    const auto record = machine::read_record(plan.layout.record());
+    const bool is_new = record && !(*record && is_founded(**record)) &&
+                        check_volumes_are_empty(plan.layout).has_value();
+    if (!plan.backup.settings.enabled || !is_new || arguments.begins_empty) return {};
+    const ScopedVariables variables = with_variables_of(plan.backup);
+    return agent::check_new_cluster_beside(store,
+                                           "to restore it, add --from " + as_word(store) +
+                                               "; to begin empty beside it, add --begin-empty");
+}
+
+Result<void> check_beginning(const UpArguments& arguments, const UpPlan& plan) {
+    if (arguments.from.place.empty()) {
+        const machine::Beginning beginning = beginning_in(plan.layout);
+        if (beginning == machine::Beginning::none) return check_empty_beginning(arguments, plan);
+        if (beginning != machine::Beginning::incomplete || arguments.begins_empty) return {};
+        return refused(
+            "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
+            "--from, or begin without data with --begin-empty",
+            plan.layout.root());
+    }
+    if (plan.desired.replicas == 0)
+        return refused("needs at least one replica; add --replicas 3", "--from");
+    if (const auto moment = moment_of(arguments.moment); !moment)
+        return tl::unexpected(moment.error());
+    Source source = source_of_from(arguments, plan.layout);
+    source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
+    const auto size = check_source(source, warn);
+    if (!size) return tl::unexpected(size.error());
+    if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
+    return check_volumes_are_empty(plan.layout);
+}
+
+// A rolling restart goes on after `up`, and would override a third value of what it changes.
+Result<void> check_beside_rollout(const UpPlan& plan, const machine::Setup& before) {
+    const auto rollout = unfinished_rollout(plan.layout);
+    if (!rollout || rollout->stage == OperationStage::reverting) return {};
+    const machine::SetupChange change =
+        read_generation(plan.layout, rollout->id).value_or(machine::SetupChange());
+    const auto after = with_change(plan.setup, change);
+    const auto in_the_way = [&](const std::string& what) {
+        return refused("an unfinished operation changes this too (" + rollout->title +
+                           "); run quorate up without this change, then quorate wait or quorate "
+                           "abort",
+                       what);
+    };
+    if (!after) return in_the_way(after.error().where);
+    if (plan.setup.etcd != before.etcd && plan.setup.etcd != after->etcd && present(before.etcd))
+        return in_the_way("--etcd");
+    const auto old_keys = agent::keys_of(before.choices);
+    const auto new_keys = agent::keys_of(plan.setup.choices);
+    const auto final_keys = agent::keys_of(after->choices);
+    for (std::size_t i = 0; i < new_keys.size(); ++i)
+        if (new_keys[i].value != old_keys[i].value && new_keys[i].value != final_keys[i].value)
+            return in_the_way(new_keys[i].key);
+    return {};
+}
+
+Result<void> check_arguments_and_directory(const UpArguments& arguments,
+                                           const machine::Layout& layout) {
+    if (arguments.replicas) QUORATE_TRY(check_replicas(*arguments.replicas));
+    if (arguments.port_base) QUORATE_TRY(check_port_base(*arguments.port_base));
+    QUORATE_TRY(must_own(layout));
+    QUORATE_TRY(check_directory(layout, arguments.port_base.has_value()));
+    if (const auto pid = running_up(layout))
+        return refused("is in use by a running quorate up (pid " + std::to_string(*pid) +
+                           "); stop it with quorate down" + in_dir(layout) +
+                           ", or change its size with quorate scale",
+                       layout.root());
+    return {};
+}
+
+// Fills the settings and the backup of `plan`.
+Result<void> plan_settings(const UpArguments& arguments,
+                           const std::optional<machine::Setup>& before, UpPlan& plan) {
+    machine::Setup& setup = plan.setup;
+    if (before) plan.assigned_before = before->assigned;
+    setup.assigned = QUORATE_TRY(assignments_of(arguments, plan.assigned_before));
+    setup.choices = QUORATE_TRY(choices_of(setup.assigned, plan.layout));
+    QUORATE_TRY(machine::check_quota_is_named_once(*machine::parse_assignments(arguments.set),
+                                                   setup.choices));
+    // The settings of the backup stay wherever they came from (settle_backup).
+    std::erase_if(setup.assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
+    plan.backup = QUORATE_TRY(settle_backup(arguments.backup, plan.layout, before, setup.choices));
+    if (const agent::BackupSettings& settings = plan.backup.settings;
+        !arguments.from.private_key.empty() && settings.enabled && settings.encrypt_to.empty())
+        return refused(
+            "the data comes from an encrypted backup, and the new backup would be plain; add --set "
+            "backup_encrypt_to=PUBLIC-KEY, or --set backup_encrypt_to=none",
+            "--identity");
+    return {};
+}
+
+// Uses the same etcd as last time while that exists: data must never go back to an older one.
+Result<void> plan_etcd(const UpArguments& arguments, const std::optional<machine::Setup>& before,
+                       machine::Setup& setup) {
+    const bool keeps_etcd = arguments.etcd.empty() && before;
+    const std::string named = keeps_etcd && std::filesystem::exists(before->etcd)
+                                  ? before->etcd.string()
+                                  : arguments.etcd;
+    const auto etcd = QUORATE_TRY(process::find_etcd(named));
+    QUORATE_TRY(try_arguments(etcd, setup.choices.etcd_arguments));
+    setup.etcd = etcd.path;
+    if (keeps_etcd) setup.etcd_of = before->etcd_of;
+    return {};
+}
+
+}  // namespace
+
+Result<UpPlan> plan_up(const UpArguments& arguments) {
+    UpPlan plan{home_at(arguments.dir), {}, {}};
+    QUORATE_TRY(check_arguments_and_directory(arguments, plan.layout));
+    const auto before = QUORATE_TRY(former_setup(plan.layout));
+    plan.setup.tls = !arguments.no_tls;
+    plan.setup.port_base = static_cast<std::uint16_t>(arguments.port_base.value_or(2379));
+    if (before) QUORATE_TRY(keep_what_stays(arguments, *before, plan.setup));
+    QUORATE_TRY(plan_settings(arguments, before, plan));
+    use_remembered_variables(plan.layout, arguments.from.place);
+    plan.desired = QUORATE_TRY(desired_of(arguments, plan.layout));
+    QUORATE_TRY(plan_etcd(arguments, before, plan.setup));
+    if (before) QUORATE_TRY(check_beside_rollout(plan, *before));
+    QUORATE_TRY(check_space(plan.layout, plan.desired.replicas));
+    QUORATE_TRY(check_beginning(arguments, plan));
+    return plan;
+}
+
+Source source_of_from(const UpArguments& arguments, const machine::Layout& layout) {
+    Source source = arguments.from;
+    source.spool = layout.spool();
+    source.asker = former_owner(layout);
+    source.moment = moment_of(arguments.moment).value_or(backup::Moment{});
+    for (source.workplace = layout.root(); !present(source.workplace);)
+        source.workplace = source.workplace.parent_path();
+    return source;
+}
+
+}  // namespace quorate::cli

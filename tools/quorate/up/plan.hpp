@@ -1,0 +1,49 @@
+// What `quorate up` is going to run: its arguments, joined with what the directory has kept from
+// earlier runs, after all checks. Nothing here writes to the directory.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+#include "adapters/machine/desired.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/places/machine/setup.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/restore/source.hpp"
+
+namespace quorate::cli {
+
+// The arguments as given. What is missing keeps its earlier value in this directory, or gets the
+// default.
+struct UpArguments {
+    std::optional<std::int64_t> replicas;
+    std::string dir = default_dir();
+    std::optional<std::string> policy;
+    std::string etcd;
+    std::optional<std::int64_t> port_base;
+    bool detach = false;
+    bool no_tls = false;
+    std::vector<std::string> set;
+    std::vector<std::string> unset;
+    std::string backup;
+    Source from;
+    MomentArguments moment;
+    bool begins_empty = false;
+};
+
+struct UpPlan {
+    machine::Layout layout;
+    machine::Setup setup;
+    Desired desired;
+    machine::Assignments assigned_before = {};
+    machine::BackupPlan backup = {};
+};
+
+// Makes all checks that are possible while another `up` may still run in the directory.
+Result<UpPlan> plan_up(const UpArguments& arguments);
+
+// --from, with what is left of a cluster that has lost its volumes.
+Source source_of_from(const UpArguments& arguments, const machine::Layout& layout);
+
+}  // namespace quorate::cli

@@ -1,0 +1,101 @@
+#include "tools/quorate/up/supervise.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+#include <ctime>
+#include <functional>
+#include <iostream>
+#include "adapters/places/machine/client_env.hpp"
+#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/process/log_file.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/print/live.hpp"
+
+namespace quorate::cli {
+namespace {
+
+void supervise(const UpPlan& plan, const std::function<void(const std::string&)>& print_line,
+               const std::function<void()>& started) {
+    machine::Supervisor supervisor(plan.layout, plan.setup,
+                                   {print_line,
+                                    [&](std::uint32_t replicas) {
+                                        const auto done =
+                                            write_client_env(plan.layout, plan.setup, replicas);
+                                        if (!done) print_line(text_of(done.error()));
+                                    },
+                                    started});
+    supervisor.run();
+}
+
+void print_first_commands(const UpPlan& plan) {
+    const std::string dir = in_dir(plan.layout);
+    std::cout << "quorate is running " << plan.desired.replicas
+              << (plan.desired.replicas == 1 ? " replica in " : " replicas in ")
+              << plan.layout.root().string() << "\n  quorate wait --for steady" << dir
+              << "\n  quorate status" << dir << "\n  . "
+              << as_word(plan.layout.client_env().string()) << "; etcdctl member list"
+              << "\n  quorate down" << dir << std::endl;
+}
+
+}  // namespace
+
+Exit supervise_attached(const UpPlan& plan) {
+    Live live(plan.layout);
+    supervise(
+        plan, [&](const std::string& line) { live.print_line(line); }, [] {});
+    return Exit::ok;
+}
+
+Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
+    int ends[2];
+    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Exit::failed, "cannot create a pipe");
+    const pid_t pid = ::fork();
+    if (pid < 0) return fail(Exit::failed, "cannot start a process in the background");
+    if (pid > 0) {
+        ::close(ends[1]);
+        char word = 0;
+        const bool started = ::read(ends[0], &word, 1) == 1;
+        if (!started)
+            return fail(
+                Exit::failed,
+                "the background process exited before starting the agents; the reason is in " +
+                    plan.layout.up_log().string());
+        print_first_commands(plan);
+        return Exit::ok;
+    }
+    ::setsid();
+    const int null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+    const int errors = ::open(plan.layout.up_log().c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+    ::dup2(null, STDIN_FILENO);
+    ::dup2(errors, STDOUT_FILENO);
+    ::dup2(errors, STDERR_FILENO);
+    ::close(ends[0]);
+    note_pid(lock);
+    process::LogFile log(plan.layout.up_log(), process::kLogMax);
+    supervise(
+        plan,
+        [&](const std::string& line) {
+            char stamp[40];
+            const std::time_t now = std::time(nullptr);
+            std::tm parts{};
+            ::gmtime_r(&now, &parts);
+            std::strftime(stamp, sizeof stamp, "%Y-%m-%dT%H:%M:%SZ ", &parts);
+            log.append(stamp + line + "\n");
+        },
+        [&] {
+            if (::write(ends[1], "+", 1) < 0)
+                warn("the command that started this background process has exited");
+        });
+    return Exit::ok;
+}
+
+void note_pid(const machine::FileLock& lock) {
+    const std::string text = std::to_string(::getpid()) + "\n";
+    if (::ftruncate(lock.descriptor(), 0) != 0 ||
+        ::pwrite(lock.descriptor(), text.data(), text.size(), 0) < 0)
+        warn(
+            "the pid could not be written to the lock file; quorate down will not find this "
+            "process");
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,18 @@
+// The last part of `quorate up`: runs the supervisor of the agents until the cluster is stopped.
+#pragma once
+
+#include "adapters/machine/file_lock.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/up/plan.hpp"
+
+namespace quorate::cli {
+
+// In this process, with a live view of the cluster.
+Exit supervise_attached(const UpPlan& plan);
+// In a child without a terminal. In the parent it returns once the first agents have started.
+Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock);
+
+// Writes the pid of this process to the lock file of `up`, where `quorate down` looks for it.
+void note_pid(const machine::FileLock& lock);
+
+}  // namespace quorate::cli
