@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/log/log.hpp"
+#include "adapters/ports/record_store.hpp"
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 

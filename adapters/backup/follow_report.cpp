@@ -5,11 +5,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/text.hpp"
 #include "core/explain.hpp"
 #include "core/lifecycles/backup_run.hpp"
 

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/base64.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::backup {
 namespace {

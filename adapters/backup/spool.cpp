@@ -11,8 +11,8 @@
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::backup {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::agent {
 

@@ -6,12 +6,12 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/base/json_reader.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/disk/snap.hpp"
 #include "adapters/disk/wal.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::disk {
 namespace {

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "adapters/base/json_reader.hpp"
 #include "adapters/disk/proto_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::disk {
 namespace {

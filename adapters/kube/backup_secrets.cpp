@@ -2,7 +2,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/pki/signing_key.hpp"
 
 namespace quorate::kube {

@@ -11,9 +11,9 @@
 #include <thread>
 #include <vector>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::kube {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "adapters/base/base64.hpp"
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/pki/credentials.hpp"
 
 namespace quorate::kube {

@@ -12,8 +12,8 @@
 #include <thread>
 #include <vector>
 
-#include "adapters/base/conditions.hpp"
 #include "adapters/kube/client.hpp"
+#include "adapters/ports/conditions.hpp"
 #include "core/base/instant.hpp"
 
 namespace quorate::kube {

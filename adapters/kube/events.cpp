@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/store.hpp"
 
 namespace quorate::kube {

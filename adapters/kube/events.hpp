@@ -8,9 +8,9 @@
 #include <mutex>
 #include <thread>
 
-#include "adapters/base/notices.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/ports/notices.hpp"
 
 namespace quorate::kube {
 

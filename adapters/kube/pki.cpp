@@ -7,7 +7,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/store.hpp"
 
 namespace quorate::kube {

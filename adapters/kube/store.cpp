@@ -6,9 +6,9 @@
 #include <ctime>
 #include <utility>
 
-#include "adapters/base/json_field.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::kube {

@@ -13,10 +13,10 @@
 #include <optional>
 #include <string>
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/seen_record.hpp"
 #include "adapters/machine/seal.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::kube {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 
 namespace quorate::kube {
 namespace {

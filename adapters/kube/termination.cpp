@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/stuck_pods.hpp"
 
 namespace quorate::kube {

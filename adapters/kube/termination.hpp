@@ -6,9 +6,9 @@
 #include <memory>
 #include <optional>
 
-#include "adapters/base/stop_terms.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/ports/stop_terms.hpp"
 
 namespace quorate::kube {
 

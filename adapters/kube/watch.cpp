@@ -4,8 +4,8 @@
 #include <chrono>
 #include <random>
 
-#include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
 
 namespace quorate::kube {
 namespace {

@@ -13,9 +13,9 @@
 #include <thread>
 
 #include "adapters/base/loop.hpp"
-#include "adapters/base/record_store.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::kube {
 

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "core/base/limits.hpp"
 

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "adapters/base/loop.hpp"
-#include "adapters/base/record_store.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::machine {
 

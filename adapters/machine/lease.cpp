@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/machine/file_lock.hpp"
 
 namespace quorate::machine {

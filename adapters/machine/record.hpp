@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <optional>
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/machine/seal.hpp"
+#include "adapters/ports/record_store.hpp"
 #include "core/model/command.hpp"
 #include "core/model/record.hpp"
 

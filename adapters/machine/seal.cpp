@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 #include "core/wire/record.hpp"
 
 namespace quorate::machine {

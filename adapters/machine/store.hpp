@@ -1,10 +1,10 @@
 // The store of a cluster on one machine, in the files that its agents share.
 #pragma once
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/machine/lease.hpp"
 #include "adapters/machine/seal.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::machine {
 

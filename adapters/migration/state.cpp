@@ -1,7 +1,7 @@
 #include "adapters/migration/state.hpp"
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/status/json_codec.hpp"
 

@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/places.hpp"
 #include "adapters/object_store/program_filter.hpp"
 #include "adapters/object_store/retrying_client.hpp"

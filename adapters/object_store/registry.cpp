@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/url.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/places.hpp"
 #include "adapters/object_store/registry_repository.hpp"
 

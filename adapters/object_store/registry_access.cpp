@@ -2,9 +2,9 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/url.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/program_filter.hpp"
 #include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/variables.hpp"

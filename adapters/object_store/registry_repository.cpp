@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/url.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::store {
 namespace {

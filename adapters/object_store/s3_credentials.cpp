@@ -7,11 +7,11 @@
 #include <sstream>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/origin.hpp"
 #include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/s3_error.hpp"

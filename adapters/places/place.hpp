@@ -15,13 +15,13 @@
 #include <memory>
 #include <utility>
 
-#include "adapters/base/conditions.hpp"
 #include "adapters/base/exit_code.hpp"
 #include "adapters/base/loop.hpp"
-#include "adapters/base/notices.hpp"
-#include "adapters/base/record_store.hpp"
-#include "adapters/base/stop_terms.hpp"
 #include "adapters/config/agent_config.hpp"
+#include "adapters/ports/conditions.hpp"
+#include "adapters/ports/notices.hpp"
+#include "adapters/ports/record_store.hpp"
+#include "adapters/ports/stop_terms.hpp"
 
 namespace quorate::agent {
 

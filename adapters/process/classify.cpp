@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "adapters/base/ordered_json_reader.hpp"
+#include "adapters/json/ordered_reader.hpp"
 
 namespace quorate::process {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "adapters/base/json_reader.hpp"
 #include "adapters/disk/proto_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::revisions {
 namespace {

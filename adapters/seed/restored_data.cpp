@@ -6,9 +6,9 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/seed/private_etcd.hpp"
 

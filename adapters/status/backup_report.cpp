@@ -1,8 +1,8 @@
 #include "adapters/status/backup_report.hpp"
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "adapters/status/json_codec.hpp"
 

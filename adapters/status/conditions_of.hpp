@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/base/conditions.hpp"
+#include "adapters/ports/conditions.hpp"
 #include "adapters/status/control_plane_report.hpp"
 #include "core/findings.hpp"
 #include "core/model/decision.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/base/notices.hpp"
+#include "adapters/ports/notices.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/findings.hpp"
 

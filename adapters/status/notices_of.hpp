@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "adapters/base/notices.hpp"
+#include "adapters/ports/notices.hpp"
 #include "core/model/decision.hpp"
 
 namespace quorate::agent {

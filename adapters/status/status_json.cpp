@@ -1,7 +1,7 @@
 #include "adapters/status/status_json.hpp"
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/status/json_codec.hpp"
 #include "core/base/limits.hpp"
 

@@ -12,7 +12,8 @@ import source
 
 # A folder may include itself and these. A folder that is not listed may include no other folder.
 PURE = ["core/base", "core/model", "core/facts", "core/rules", "core/lifecycles", "core"]
-EDGE = ["core/base", "core/model", "core/wire", "core/engine", "adapters/base", "adapters/clock"]
+EDGE = ["core/base", "core/model", "core/wire", "core/engine", "adapters/base", "adapters/clock",
+        "adapters/json", "adapters/ports"]
 PLACE = EDGE + ["adapters/agent", "adapters/config", "adapters/disk", "adapters/http", "adapters/machine",
                 "adapters/migration", "adapters/pki", "adapters/places", "adapters/process", "adapters/seed",
                 "adapters/status", "core/rules"]
@@ -27,6 +28,8 @@ ARROWS = {
     "core/wire": ["core/base", "core/model"],
     "core/engine": PURE,
     "adapters/base": ["core/base", "core/model"],
+    "adapters/json": ["adapters/base"],
+    "adapters/ports": ["core/base", "core/model", "adapters/base"],
     "adapters/api": EDGE + ["core"],
     "adapters/clock": EDGE,
     "adapters/disk": EDGE,

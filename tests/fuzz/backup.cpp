@@ -6,8 +6,8 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/tail.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/packing.hpp"
 
 namespace {

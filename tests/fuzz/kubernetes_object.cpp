@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
 

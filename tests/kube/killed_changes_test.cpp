@@ -3,7 +3,7 @@
 #include <random>
 #include <thread>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "tests/kube/support/lifecycle.hpp"
 #include "tests/support/seed.hpp"
 

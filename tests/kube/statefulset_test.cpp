@@ -6,7 +6,7 @@
 
 #include <sstream>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "tests/kube/support/lab.hpp"
 
 namespace quorate::kube_e2e {

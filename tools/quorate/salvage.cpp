@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"

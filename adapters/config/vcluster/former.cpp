@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate::vcluster {
 namespace {

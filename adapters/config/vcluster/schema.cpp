@@ -8,8 +8,8 @@
 #include <valijson/validator.hpp>
 #include <vector>
 
-#include "adapters/base/json_reader.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/json/reader.hpp"
 #include "core/base/check.hpp"
 
 namespace quorate::vcluster {

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/ca_rotation.hpp"

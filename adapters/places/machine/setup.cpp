@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/json/text.hpp"
 
 namespace quorate::machine {
 namespace {

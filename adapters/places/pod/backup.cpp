@@ -5,9 +5,9 @@
 
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/backup_secrets.hpp"
 #include "adapters/kube/client_secret.hpp"
 #include "adapters/kube/pod_paths.hpp"

@@ -10,10 +10,10 @@
 
 #include <filesystem>
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
+#include "adapters/ports/record_store.hpp"
 #include "adapters/seed/restored_data.hpp"
 
 namespace quorate::pod {

@@ -4,11 +4,11 @@
 
 #include <memory>
 
-#include "adapters/base/record_store.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::pod {
 

@@ -16,13 +16,13 @@
 #include <thread>
 #include <vector>
 
-#include "adapters/base/conditions.hpp"
-#include "adapters/base/notices.hpp"
-#include "adapters/base/record_store.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/ports/conditions.hpp"
+#include "adapters/ports/notices.hpp"
+#include "adapters/ports/record_store.hpp"
 #include "adapters/seed/staged_source.hpp"
 
 namespace quorate::pod {

@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "adapters/base/file_writer.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/wal.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/inflater.hpp"
 #include "adapters/object_store/packing.hpp"
 #include "adapters/object_store/program_filter.hpp"

@@ -11,9 +11,9 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/file_writer.hpp"
-#include "adapters/base/json_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/reader.hpp"
 #include "adapters/object_store/inflater.hpp"
 #include "adapters/revisions/change.hpp"
 #include "adapters/revisions/content.hpp"

@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "adapters/base/base64.hpp"
-#include "adapters/base/json_field.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/client_secret.hpp"
 #include "adapters/kube/quantity.hpp"
 #include "tests/contract/kube/api_server.hpp"

@@ -6,9 +6,9 @@
 #include <utility>
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/backup_settings.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/object_store/remote.hpp"
 #include "adapters/revisions/import/archive.hpp"
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <sstream>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/quantity.hpp"
 
 namespace quorate::cli::kubectl {

@@ -2,7 +2,7 @@
 #include <iostream>
 #include <map>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/store.hpp"
 #include "core/model/record.hpp"
 #include "tools/quorate/kubernetes/roster.hpp"

@@ -3,7 +3,7 @@
 // earlier number of replicas.
 #include <iostream>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/status/status_json.hpp"
 #include "adapters/status/word_for.hpp"
 #include "tools/quorate/print/render.hpp"

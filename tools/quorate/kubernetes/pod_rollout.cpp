@@ -5,7 +5,7 @@
 #include <iterator>
 #include <sstream>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/kube/stuck_pods.hpp"
 #include "adapters/status/findings.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"

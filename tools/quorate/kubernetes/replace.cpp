@@ -2,9 +2,9 @@
 
 #include <iostream>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/units.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <iostream>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/quantity.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"

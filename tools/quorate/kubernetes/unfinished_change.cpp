@@ -3,8 +3,8 @@
 #include <iterator>
 #include <sstream>
 
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 
 namespace quorate::cli {
 namespace {

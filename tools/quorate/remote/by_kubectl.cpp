@@ -9,9 +9,9 @@
 
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/journal/export.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"

@@ -10,9 +10,9 @@
 #include <future>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"

@@ -5,8 +5,8 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/pki/signing_key.hpp"

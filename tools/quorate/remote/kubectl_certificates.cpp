@@ -1,7 +1,7 @@
 // KubectlRemote::certificates() and ca_store(): each pod has its own certificates, and the CA is in
 // a Secret.
-#include "adapters/base/json_field.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
 #include "tools/quorate/remote/certificates.hpp"

@@ -8,7 +8,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/object_store/packing.hpp"
 #include "tools/quorate/give_up.hpp"

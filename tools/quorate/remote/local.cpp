@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/process/log_file.hpp"

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/words.hpp"
 

@@ -1,5 +1,5 @@
 #include "tools/quorate/remote/words.hpp"
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 
 #include <yaml-cpp/emitter.h>
 

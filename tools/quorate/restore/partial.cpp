@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"

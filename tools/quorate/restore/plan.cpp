@@ -4,8 +4,8 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/text.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/pki/pki.hpp"
 #include "tools/quorate/remote/agents.hpp"

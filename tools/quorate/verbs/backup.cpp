@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "adapters/base/json_field.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"

@@ -4,8 +4,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"

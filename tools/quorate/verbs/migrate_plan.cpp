@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/migration/open_source.hpp"

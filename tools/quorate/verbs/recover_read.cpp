@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/vcluster/config.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/seed/volume_survey.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"

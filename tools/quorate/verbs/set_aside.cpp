@@ -4,9 +4,9 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "adapters/base/json_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/status/status.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"

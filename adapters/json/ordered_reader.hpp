@@ -2,7 +2,7 @@
 // written. It is a header of its own, because the second type of value is slow to compile.
 #pragma once
 
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate {
 

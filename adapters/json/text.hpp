@@ -1,4 +1,4 @@
-// JSON as text and back. Only json_text.cpp compiles nlohmann's parser and writer, which takes
+// JSON as text and back. Only text.cpp compiles nlohmann's parser and writer, which takes
 // longer than compiling their callers.
 #pragma once
 

@@ -1,8 +1,8 @@
-#include "adapters/base/json_text.hpp"
+#include "adapters/json/text.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include "adapters/base/json_reader.hpp"
+#include "adapters/json/reader.hpp"
 
 namespace quorate {
 namespace {
