@@ -226,8 +226,7 @@ class Agent {
                 .certificate = health_.certificate_warning(inbox_.state(), outbox_.etcd_trusts()),
                 .former_data = outbox_.former_data().found(),
                 .backup = backup_ ? backup_->report() : BackupReport(),
-                .problems = health_.problems(inbox_.state()),
-                .checked = health_.passed_at()};
+                .problems = health_.problems(inbox_.state())};
     }
 
     // Only a surplus replica gives up its clients, whatever another agent asks.

@@ -149,7 +149,6 @@ void Health::checked(const Findings& found) {
     if (was_read || was_denied) {
         run_.failed_connections = 0;
         run_.connections.reset();
-        if (!run_.storage) run_.passed_at = found.began;
         if (!run_.storage) passed_round_ = found.round;
         return;
     }

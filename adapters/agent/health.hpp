@@ -37,16 +37,13 @@ class Health {
     std::vector<Finding> problems(const State& state) const;
     // Why the absence of problems proves nothing for now; empty: it does.
     std::string doubt(const State& state) const;
-    // When the last full check began that found nothing; wall time. Zero: none for this etcd.
-    Instant passed_at() const { return run_.passed_at; }
 
   private:
     struct Findings;
     // What is known of the etcd process that runs now.
     struct Run {
         pid_t pid = 0;
-        Instant full_check_at;  // since boot: when the next one is due
-        Instant passed_at;
+        Instant full_check_at;       // since boot: when the next one is due
         int failed_connections = 0;  // in a row
         std::optional<Finding> storage;
         std::optional<Finding> connections;

@@ -30,7 +30,6 @@ class ReplicaHealth {
     // `etcd_trusts`: fingerprints of the CAs that etcd was started with. Empty: no warning.
     std::string certificate_warning(const State& state,
                                     const std::vector<std::string>& etcd_trusts) const;
-    Instant passed_at() const { return health_.passed_at(); }
 
     void start();
     void tick(const State& state, pid_t etcd) { health_.tick(state, etcd); }  // every second

@@ -1,4 +1,4 @@
-// The reader of json_reader.hpp for a text whose fields are shown in the order in which they were
+// The reader of reader.hpp for a text whose fields are shown in the order in which they were
 // written. It is a header of its own, because the second type of value is slow to compile.
 #pragma once
 

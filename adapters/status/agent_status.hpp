@@ -84,7 +84,6 @@ struct AgentReport {
     bool disk_stalls = false;         // a test write to etcd's disk has not ended in time
     std::string stop_waits_for = {};  // "replica 2 to serve"; empty: no stop is deferred
     std::string refusal = {};         // of the last request that this agent was given
-    Instant checked = {};             // when the replica last passed the health checks
     SetAsideReport set_aside = {};
 };
 

@@ -138,7 +138,6 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .disk_stalls = extras.disk_stalls,
         .stop_waits_for = deferred_stop_waits_for(facts),
         .refusal = state.request.refusal,
-        .checked = extras.checked,
         .set_aside = set_aside_report(extras.former_data)};
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.empty()) report.certificate = extras.certificate;

@@ -27,7 +27,6 @@ struct StatusExtras {
     FormerData former_data = {};
     BackupReport backup = {};
     std::vector<Finding> problems = {};
-    Instant checked = {};      // Health::passed_at
     bool is_stuck = false;     // the agent; the state is that of its last step
     bool disk_stalls = false;  // a write to etcd's disk has not ended in time
     Bytes quota = {};          // quota_in_force

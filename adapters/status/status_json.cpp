@@ -175,7 +175,6 @@ struct JsonFields<AgentReport> {
         field("disk_stalls", x.disk_stalls);
         field("stop_waits_for", x.stop_waits_for);
         field("refusal", x.refusal);
-        field("checked_us", x.checked);
         field("set_aside", x.set_aside);
     }
 };

@@ -21,7 +21,7 @@ READERS = [
 def problems_in(path, text):
     bare = source.code(text)
     for call, reader in READERS:
-        if str(path).replace("ordered_json", "json") == reader:
+        if str(path).replace("ordered_reader", "reader") == reader:
             continue
         for match in call.finditer(bare):
             yield (f"{path}:{source.line_of(bare, match.start())}: {match.group()} has no limit of "
