@@ -68,7 +68,7 @@ void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> r
     report_.progress.drilled_at = drill_.succeeded_at();
     report_.progress.drill_trouble = drill_.trouble();
     const bool is_away = state.retry.store.failures > 0 ||
-                         (state.has_unsent && state.store_task && store_task_end_.valid());
+                         (state.has_unsent && state.store_task && store_task_.is_open());
     report_.progress.waiting_bytes = is_away ? spool_.size() : 0;
     report_.publish(state, rules);
 }
@@ -78,9 +78,7 @@ BackupEvent ContinuousBackup::run(BackupTask task) {
     const Instant began = clock::since_boot();
     if (const auto outcome = carry_out(task))
         results.push_back({task, *outcome, clock::since_boot() - began});
-    if (store_task_end_.valid() &&
-        store_task_end_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
-        results.push_back({store_task_, store_task_end_.get()()});
+    if (const auto result = store_task_.conclude()) results.push_back(*result);
     if (const auto outcome = drill_.ended()) results.push_back({BackupTask::drill, *outcome});
     return {observe().facts, std::move(results)};
 }
@@ -88,8 +86,8 @@ BackupEvent ContinuousBackup::run(BackupTask task) {
 std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
     switch (task) {
         case BackupTask::pause:
-            if (store_task_end_.valid())
-                store_task_end_.wait_for(one_pause);
+            if (store_task_.is_open())
+                store_task_.await(one_pause);
             else
                 std::this_thread::sleep_for(one_pause);  // no event announces a recovery
             return BackupOutcome::done;
@@ -138,9 +136,8 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
 }
 
 std::nullopt_t ContinuousBackup::start(BackupTask task, Work work) {
-    store_task_ = task;
-    store_task_end_ = std::async(std::launch::async, std::move(work));
-    store_task_end_.wait_for(usual_store_answer);
+    store_task_.start(task, std::move(work));
+    store_task_.await(usual_store_answer);
     return std::nullopt;
 }
 

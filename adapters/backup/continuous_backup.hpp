@@ -5,7 +5,6 @@
 #include <csignal>
 #include <filesystem>
 #include <functional>
-#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +16,7 @@
 #include "adapters/backup/retention.hpp"
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/spool.hpp"
+#include "adapters/backup/store_task.hpp"
 #include "adapters/backup/tail_writer.hpp"
 #include "core/engine/backup_run.hpp"
 
@@ -43,10 +43,10 @@ class ContinuousBackup final : public BackupPorts {
 
   private:
     using Tail = std::shared_ptr<TailWriter>;
-    // A task of the store runs on a thread of its own, and uses no member of this class but
-    // `options_`, `spool_` and `store_`. It returns what the main thread is to do at its end.
-    using Conclusion = std::function<BackupOutcome()>;
-    using Work = std::function<Conclusion()>;
+    // Work uses no member of this class but `options_`, `spool_`, `store_` and the warnings of
+    // `report_`.
+    using Work = StoreTask::Work;
+    using Conclusion = StoreTask::Conclusion;
 
     struct Source {
         ServingMember member;
@@ -94,8 +94,7 @@ class ContinuousBackup final : public BackupPorts {
     Tail next_tail_;   // that waits to be adopted
     Revision stored_;  // the store has taken the changes of `tail_` up to here
 
-    BackupTask store_task_ = BackupTask::send_spool;
-    std::future<Conclusion> store_task_end_;  // is the last member, because it waits for its thread
+    StoreTask store_task_;  // is the last member, because it waits for its thread
 };
 
 }  // namespace quorate::backup
