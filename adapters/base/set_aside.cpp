@@ -1,8 +1,6 @@
 #include "adapters/base/set_aside.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <chrono>
 #include <string_view>
 
 #include "adapters/base/files.hpp"
@@ -10,7 +8,6 @@
 
 namespace quorate {
 namespace fs = std::filesystem;
-namespace chrono = std::chrono;
 namespace {
 
 constexpr std::size_t reason_size_max = 64;
@@ -26,40 +23,13 @@ bool is_word(std::string_view text) {
     return !text.empty() && std::all_of(text.begin(), text.end(), allowed);
 }
 
-template <class Number>
-bool take_digits(std::string_view& text, std::size_t count, Number& number) {
-    if (text.size() < count) return false;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + count, number);
-    if (error != std::errc() || end != text.data() + count) return false;
-    text.remove_prefix(count);
-    return true;
-}
-
-bool take_letter(std::string_view& text, char letter) {
-    if (text.empty() || text.front() != letter) return false;
-    text.remove_prefix(1);
-    return true;
-}
-
 // The reverse of utc_stamp(), then "-" and a reason.
 std::optional<Kept> parse_name(std::string_view name) {
-    int year = 0;
-    unsigned month = 0;
-    unsigned day = 0;
-    int hour = 0;
-    int minute = 0;
-    int second = 0;
-    const bool formed =
-        take_digits(name, 4, year) && take_digits(name, 2, month) && take_digits(name, 2, day) &&
-        take_letter(name, 'T') && take_digits(name, 2, hour) && take_digits(name, 2, minute) &&
-        take_digits(name, 2, second) && take_letter(name, 'Z') && take_letter(name, '-');
-    if (!formed || !is_word(name)) return std::nullopt;
-    const chrono::year_month_day date{chrono::year(year), chrono::month(month), chrono::day(day)};
-    if (!date.ok()) return std::nullopt;
-    const auto time = chrono::sys_days(date) + chrono::hours(hour) + chrono::minutes(minute) +
-                      chrono::seconds(second);
-    const auto since_1970 = chrono::duration_cast<chrono::microseconds>(time.time_since_epoch());
-    return Kept{.path = {}, .reason = std::string(name), .at = Instant{since_1970.count()}};
+    const auto at = parse_utc(std::string(name.substr(0, name.find('-'))));
+    if (!at) return std::nullopt;
+    const std::string stamp = utc_stamp(*at) + "-";
+    if (!name.starts_with(stamp) || !is_word(name.substr(stamp.size()))) return std::nullopt;
+    return Kept{.path = {}, .reason = std::string(name.substr(stamp.size())), .at = *at};
 }
 
 std::optional<Kept> kept_as(const fs::path& folder, std::string_view name,

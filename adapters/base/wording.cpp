@@ -4,14 +4,18 @@
 
 namespace quorate {
 
-std::string as_word(const std::string& text) {
-    constexpr std::string_view plain =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_";
-    if (!text.empty() && text.find_first_not_of(plain) == std::string::npos) return text;
+std::string shell_quoted(const std::string& text) {
     std::string word = "'";
     for (const char c : text)
         word += c == '\'' ? R"('\'')" : std::string(1, c);
     return word + "'";
+}
+
+std::string as_word(const std::string& text) {
+    constexpr std::string_view plain =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_";
+    if (!text.empty() && text.find_first_not_of(plain) == std::string::npos) return text;
+    return shell_quoted(text);
 }
 
 std::string render_size(std::uint64_t bytes) {

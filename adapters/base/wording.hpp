@@ -6,7 +6,9 @@
 
 namespace quorate {
 
-// As one word of a command line that a person may copy to a shell.
+// In single quotes, for a shell.
+std::string shell_quoted(const std::string& text);
+// As one word of a command line that a person may copy to a shell: quoted only if needed.
 std::string as_word(const std::string& text);
 
 std::string render_size(std::uint64_t bytes);  // "20.0 KiB"

@@ -30,14 +30,8 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
     if (answer && answer->status == 404) {
         const auto key = own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own);
         if (!key) return tl::unexpected(key.error());
-        const Json secret = {{"apiVersion", "v1"},
-                             {"kind", "Secret"},
-                             {"type", "Opaque"},
-                             {"metadata",
-                              {{"name", resource.name},
-                               {"namespace", resource.space},
-                               {"labels", labels_of(names)}}},
-                             {"data", {{pki::signing_key_file, to_base64(key->pem)}}}};
+        const Json secret =
+            new_secret(resource, names, "Opaque", {{pki::signing_key_file, to_base64(key->pem)}});
         answer = client.create(resource, secret, deadline);
         if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
     }

@@ -28,12 +28,7 @@ bool is_ahead_of(const Json& secret, const pki::Ca& ca) {
 }
 
 Json empty_client_secret(const Names& names, const Resource& resource) {
-    return {
-        {"apiVersion", "v1"},
-        {"kind", "Secret"},
-        {"type", "kubernetes.io/tls"},
-        {"metadata",
-         {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels_of(names)}}}};
+    return new_secret(resource, names, "kubernetes.io/tls", Json::object());
 }
 
 }  // namespace

@@ -107,18 +107,17 @@ Json Events::object_of(const Waiting& one, const std::string& name) {
     if (one.left_out > 0) text += " (" + std::to_string(one.left_out) + " earlier events omitted)";
     if (text.size() > text_bytes_most) text.resize(text_bytes_most);
     const std::string at = micro_time(one.at);
-    return {
-        {"apiVersion", "v1"},
-        {"kind", "Event"},
-        {"metadata", {{"name", name}, {"namespace", names_.space}, {"labels", labels_of(names_)}}},
-        {"involvedObject", about(one.notice.about)},
-        {"reason", one.notice.reason},
-        {"message", text},
-        {"type", type_of(one.notice.kind)},
-        {"source", {{"component", "quorate"}}},
-        {"firstTimestamp", at},
-        {"lastTimestamp", at},
-        {"count", 1}};
+    return {{"apiVersion", "v1"},
+            {"kind", "Event"},
+            {"metadata", metadata_of({"v1", "events", names_.space, name}, names_)},
+            {"involvedObject", about(one.notice.about)},
+            {"reason", one.notice.reason},
+            {"message", text},
+            {"type", type_of(one.notice.kind)},
+            {"source", {{"component", "quorate"}}},
+            {"firstTimestamp", at},
+            {"lastTimestamp", at},
+            {"count", 1}};
 }
 
 Json Events::about(Notice::About what) {

@@ -122,14 +122,7 @@ Result<void> ensure_ca(const Client& client, const Names& names, const fs::path&
         // If the Secret was lost, it is created again from the CA on this volume.
         const auto ca = *own ? Result<Ca>(**own) : pki::make_ca();
         if (!ca) return tl::unexpected(ca.error());
-        const Json secret = {{"apiVersion", "v1"},
-                             {"kind", "Secret"},
-                             {"type", "Opaque"},
-                             {"metadata",
-                              {{"name", resource.name},
-                               {"namespace", resource.space},
-                               {"labels", labels_of(names)}}},
-                             {"data", data_of(*ca)}};
+        const Json secret = new_secret(resource, names, "Opaque", data_of(*ca));
         answer = client.create(resource, secret, deadline);
         if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
     }

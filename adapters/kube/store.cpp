@@ -23,10 +23,6 @@ constexpr std::int64_t leases_waited_for = 4;
 // this often; and leaseTransitions has 31 bits.
 constexpr std::uint64_t fences_skipped_max = 1'000'000;
 
-Json metadata_of(const Resource& resource, const Names& names) {
-    return {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels_of(names)}};
-}
-
 // For people; never compared.
 std::string now_in_text() { return micro_time(clock::wall()); }
 
@@ -51,10 +47,19 @@ Result<Json> found(const Result<Answer>& answer, const Resource& resource) {
 
 }  // namespace
 
-Json labels_of(const Names& names) {
-    return {{"app.kubernetes.io/name", "quorate"},
-            {"app.kubernetes.io/instance", names.statefulset},
-            {"app.kubernetes.io/managed-by", "quorate"}};
+Json metadata_of(const Resource& resource, const Names& names) {
+    const Json labels = {{"app.kubernetes.io/name", "quorate"},
+                         {"app.kubernetes.io/instance", names.statefulset},
+                         {"app.kubernetes.io/managed-by", "quorate"}};
+    return {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels}};
+}
+
+Json new_secret(const Resource& resource, const Names& names, const char* type, const Json& data) {
+    return {{"apiVersion", "v1"},
+            {"kind", "Secret"},
+            {"type", type},
+            {"metadata", metadata_of(resource, names)},
+            {"data", data}};
 }
 
 std::string micro_time(Instant wall) {

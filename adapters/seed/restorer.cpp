@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "adapters/base/environment.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/seed/restored_data.hpp"
 #include "core/base/limits.hpp"
@@ -64,8 +65,7 @@ void Restorer::prepare(CommandId id, const PrepareData& command) {
     spec.arguments = {"restore", "prepare", "--job", to_text(job)};
     spec.arguments.insert(spec.arguments.end(), restore.arguments.begin(), restore.arguments.end());
     // The source of a beginning, and the key of its store, may be named there.
-    for (char** variable = ::environ; *variable != nullptr; ++variable)
-        spec.environment.emplace_back(*variable);
+    spec.environment = whole_environment();
     auto child = process::Child::spawn(loop_, std::move(spec),
                                        [this](const ChildExit& exit) { preparation_exited(exit); });
     if (!child) return hooks_.post(CommandEnded{id, disk_refusal(child.error()), Nothing{}});

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "adapters/base/units.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/prompt.hpp"
@@ -22,13 +23,6 @@ std::string namespace_of(const AgentConfig& config) {
 }
 std::string pod_of(const AgentConfig& config) {
     return config.network.members.at(config.self.value).name;
-}
-
-std::string for_a_shell(const std::filesystem::path& path) {
-    std::string word = "'";
-    for (const char c : path.string())
-        word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-    return word + "'";
 }
 
 // On one machine, `up` starts an agent again that has ended.
@@ -162,7 +156,7 @@ Finding agents_are_refused(const AgentConfig& config) {
                            : "turn authentication off: without TLS, agents cannot log in",
                 program_action({in_a_pod(config)
                                     ? script
-                                    : ". " + for_a_shell(layout.client_env()) + "; " + script})}};
+                                    : ". " + shell_quoted(layout.client_env()) + "; " + script})}};
 }
 
 Finding out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
@@ -192,7 +186,7 @@ Finding out_of_memory(const AgentConfig& config, const std::optional<process::Me
     }
     problem.next_step = {
         "raise the limit to " + twice + " MiB or more (MemoryMax in a systemd unit)",
-        program_action({"echo", twice + "M", ">", for_a_shell(limit->file)})};
+        program_action({"echo", twice + "M", ">", shell_quoted(limit->file)})};
     return problem;
 }
 

@@ -8,6 +8,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/places/machine/addresses.hpp"
 #include "core/base/limits.hpp"
@@ -25,13 +26,6 @@ std::string endpoints(bool tls, std::uint16_t port_base, std::uint32_t replicas)
         all += (i == 0 ? "" : ",") + scheme(tls) +
                std::to_string(ports_of(port_base, Ordinal{i}).client);
     return all;
-}
-
-std::string quoted(const std::string& value) {
-    std::string text = "'";
-    for (const char c : value)
-        text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-    return text + "'";
 }
 
 // nullopt: there is no such file, or another program wrote it.
@@ -85,9 +79,10 @@ Result<void> write_client_env(const Layout& layout, const Setup& setup, std::uin
             " etcdctl snapshot save snapshot.db\n";
     text += std::string(endpoints_begin) + endpoints(setup.tls, setup.port_base, replicas) + "'\n";
     if (setup.tls) {
-        text += "export ETCDCTL_CACERT=" + quoted((layout.pki() / "ca.crt").string()) + "\n";
-        text += "export ETCDCTL_CERT=" + quoted((layout.pki() / "client.crt").string()) + "\n";
-        text += "export ETCDCTL_KEY=" + quoted((layout.pki() / "client.key").string()) + "\n";
+        text += "export ETCDCTL_CACERT=" + shell_quoted((layout.pki() / "ca.crt").string()) + "\n";
+        text +=
+            "export ETCDCTL_CERT=" + shell_quoted((layout.pki() / "client.crt").string()) + "\n";
+        text += "export ETCDCTL_KEY=" + shell_quoted((layout.pki() / "client.key").string()) + "\n";
     }
     return replace_file(layout.client_env(), text);
 }
