@@ -106,15 +106,15 @@ Result<std::optional<ClusterRecord>> record_in(const Json& config_map, const Nam
     return seal.open(is_there ? text->get<std::string>() : "", where);
 }
 
-ObjectStore::ObjectStore(std::shared_ptr<const Client> client, Names names, Ordinal self,
-                         Span deadline, machine::Seal seal)
+ApiStore::ApiStore(std::shared_ptr<const Client> client, Names names, Ordinal self, Span deadline,
+                   machine::Seal seal)
     : client_(std::move(client)),
       names_(std::move(names)),
       self_(self),
       deadline_(deadline),
       seal_(std::move(seal)) {}
 
-Result<std::optional<Desired>> ObjectStore::desired() {
+Result<std::optional<Desired>> ApiStore::desired() {
     const Resource resource = statefulset_of(names_);
     auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
     if (!object) return tl::unexpected(object.error());
@@ -124,14 +124,14 @@ Result<std::optional<Desired>> ObjectStore::desired() {
     return std::optional(*desired);
 }
 
-Result<std::optional<ClusterRecord>> ObjectStore::record() {
+Result<std::optional<ClusterRecord>> ApiStore::record() {
     const Resource resource = record_of(names_);
     auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
     if (!object) return tl::unexpected(object.error());
     return saw(*object);
 }
 
-Result<std::optional<ClusterRecord>> ObjectStore::saw(const Json& object) {
+Result<std::optional<ClusterRecord>> ApiStore::saw(const Json& object) {
     auto record = object.is_null() ? Result<std::optional<ClusterRecord>>(std::nullopt)
                                    : record_in(object, names_, seal_);
     if (record)
@@ -141,7 +141,7 @@ Result<std::optional<ClusterRecord>> ObjectStore::saw(const Json& object) {
     return record;
 }
 
-Result<Swapped> ObjectStore::swap(const WriteRecord& write) {
+Result<Swapped> ApiStore::swap(const WriteRecord& write) {
     // A write under authority may lead to a removal, so it starts from a fresh read (S12).
     const auto seen = write.fence == Fence{} ? seen_.at(write.expected) : std::nullopt;
     if (seen) {
@@ -155,7 +155,7 @@ Result<Swapped> ObjectStore::swap(const WriteRecord& write) {
     return write_over(*before, write);
 }
 
-Result<Swapped> ObjectStore::write_over(Json object, const WriteRecord& write) {
+Result<Swapped> ApiStore::write_over(Json object, const WriteRecord& write) {
     const Resource resource = record_of(names_);
     const auto now = saw(object);
     if (!now) return tl::unexpected(now.error());
@@ -190,7 +190,7 @@ Result<Swapped> ObjectStore::write_over(Json object, const WriteRecord& write) {
     return Swapped{true, std::move(*moved_on)};
 }
 
-Result<ObjectStore::Lease> ObjectStore::read_lease() {
+Result<ApiStore::Lease> ApiStore::read_lease() {
     const Resource resource = authority_of(names_);
     auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
     if (!object) return tl::unexpected(object.error());
@@ -207,7 +207,7 @@ Result<ObjectStore::Lease> ObjectStore::read_lease() {
     return lease;
 }
 
-bool ObjectStore::has_run_out(const Lease& lease, Span own_ttl) {
+bool ApiStore::has_run_out(const Lease& lease, Span own_ttl) {
     const std::lock_guard guard(mutex_);
     const std::string version = version_of(lease.object);
     if (version != seen_version_ || seen_at_ == Instant{}) {
@@ -217,8 +217,8 @@ bool ObjectStore::has_run_out(const Lease& lease, Span own_ttl) {
     return clock::since_boot() >= seen_at_ + std::min(lease.ttl, own_ttl * leases_waited_for);
 }
 
-Result<void> ObjectStore::write_lease(const Lease& before, const std::string& holder, Fence fence,
-                                      Span ttl, bool taken) {
+Result<void> ApiStore::write_lease(const Lease& before, const std::string& holder, Fence fence,
+                                   Span ttl, bool taken) {
     const Resource resource = authority_of(names_);
     Json object = before.object;
     if (object.is_null())
@@ -245,7 +245,7 @@ Result<void> ObjectStore::write_lease(const Lease& before, const std::string& ho
     return {};
 }
 
-Result<Fence> ObjectStore::acquire(Span ttl) {
+Result<Fence> ApiStore::acquire(Span ttl) {
     auto lease = read_lease();
     if (!lease) return tl::unexpected(lease.error());
     const bool free = lease->holder.empty() || lease->holder == own_name();
@@ -266,7 +266,7 @@ Result<Fence> ObjectStore::acquire(Span ttl) {
     return fence;
 }
 
-Result<void> ObjectStore::renew(Fence fence, Span ttl) {
+Result<void> ApiStore::renew(Fence fence, Span ttl) {
     auto lease = read_lease();
     if (!lease) return tl::unexpected(lease.error());
     if (lease->fence != fence || lease->holder != own_name())
@@ -279,7 +279,7 @@ Result<void> ObjectStore::renew(Fence fence, Span ttl) {
     return {};
 }
 
-Result<void> ObjectStore::release(Fence fence) {
+Result<void> ApiStore::release(Fence fence) {
     {
         const std::lock_guard guard(mutex_);
         if (held_ == fence) held_ = Fence{};
@@ -290,7 +290,7 @@ Result<void> ObjectStore::release(Fence fence) {
     return write_lease(*lease, "", fence, Span{}, false);
 }
 
-Result<bool> ObjectStore::holds(Fence fence, Span margin) {
+Result<bool> ApiStore::holds(Fence fence, Span margin) {
     {
         const std::lock_guard guard(mutex_);
         if (held_ != fence || clock::since_boot() + margin >= held_until_) return false;
@@ -300,22 +300,22 @@ Result<bool> ObjectStore::holds(Fence fence, Span margin) {
     return lease->holder == own_name() && lease->fence == fence;
 }
 
-std::optional<Ordinal> ObjectStore::holder() {
+std::optional<Ordinal> ApiStore::holder() {
     const std::lock_guard guard(mutex_);
     return ordinal_of(holder_);
 }
 
-std::string ObjectStore::own_name() const {
+std::string ApiStore::own_name() const {
     return names_.statefulset + "-" + std::to_string(self_.value);
 }
 
-std::optional<Ordinal> ObjectStore::ordinal_of(const std::string& pod) const {
+std::optional<Ordinal> ApiStore::ordinal_of(const std::string& pod) const {
     const auto parsed = parse_replica_name(pod);
     if (!parsed || parsed->set != names_.statefulset) return std::nullopt;
     return parsed->ordinal;
 }
 
-void ObjectStore::saw_holder(const std::string& pod) {
+void ApiStore::saw_holder(const std::string& pod) {
     const std::lock_guard guard(mutex_);
     holder_ = pod;
 }

@@ -40,11 +40,11 @@ Result<Desired> desired_in(const Json& statefulset, const Names& names);
 Result<std::optional<ClusterRecord>> record_in(const Json& config_map, const Names& names,
                                                const machine::Seal& seal = {});
 
-class ObjectStore final : public RecordStore {
+class ApiStore final : public RecordStore {
   public:
     // `deadline`: of one call to the API.
-    ObjectStore(std::shared_ptr<const Client> client, Names names, Ordinal self,
-                Span deadline = seconds(2), machine::Seal seal = {});
+    ApiStore(std::shared_ptr<const Client> client, Names names, Ordinal self,
+             Span deadline = seconds(2), machine::Seal seal = {});
 
     Result<std::optional<Desired>> desired() override;
     Result<std::optional<ClusterRecord>> record() override;

@@ -23,7 +23,7 @@ Failure failed(const Result<Answer>& answer, const Resource& resource) {
 }  // namespace
 
 ObjectWatch::ObjectWatch(Loop& loop, std::shared_ptr<const Client> client, Names names,
-                         std::shared_ptr<ObjectStore> store)
+                         std::shared_ptr<ApiStore> store)
     : loop_(loop),
       client_(std::move(client)),
       names_(std::move(names)),

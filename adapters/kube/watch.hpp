@@ -23,7 +23,7 @@ class ObjectWatch final : public StoreWatch {
   public:
     // This agent's store gets each state of the record first.
     ObjectWatch(Loop& loop, std::shared_ptr<const Client> client, Names names,
-                std::shared_ptr<ObjectStore> store);
+                std::shared_ptr<ApiStore> store);
     ~ObjectWatch() override;  // returns within a second or so
     Result<void> start(StoreNews news) override;
 
@@ -39,7 +39,7 @@ class ObjectWatch final : public StoreWatch {
     Loop& loop_;
     const std::shared_ptr<const Client> client_;
     const Names names_;
-    const std::shared_ptr<ObjectStore> store_;
+    const std::shared_ptr<ApiStore> store_;
     // Shared, because a posted callback may run after this object is destroyed.
     std::shared_ptr<StoreNews> news_;
     std::atomic<bool> stop_ = false;

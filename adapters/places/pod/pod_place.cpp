@@ -101,8 +101,8 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
 
 PodPlace::PodPlace(Spec spec)
     : spec_(std::move(spec)),
-      store_(std::make_shared<kube::ObjectStore>(spec_.client, spec_.pod.names, spec_.pod.self,
-                                                 spec_.call_deadline, spec_.seal)),
+      store_(std::make_shared<kube::ApiStore>(spec_.client, spec_.pod.names, spec_.pod.self,
+                                              spec_.call_deadline, spec_.seal)),
       termination_(spec_.client, spec_.pod.names, spec_.pod.self, spec_.config.desired_wait),
       events_(std::make_shared<kube::Events>(spec_.client, spec_.pod.names, spec_.pod.name(),
                                              spec_.pod.uid)),

@@ -48,7 +48,7 @@ class PodPlace final : public agent::Place {
 
   private:
     const Spec spec_;
-    const std::shared_ptr<kube::ObjectStore> store_;
+    const std::shared_ptr<kube::ApiStore> store_;
     kube::Termination termination_;
     const std::shared_ptr<Notices> events_;
     std::shared_ptr<Conditions> conditions_;

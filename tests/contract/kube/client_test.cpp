@@ -229,7 +229,7 @@ TEST_F(ApiWatch, AServerThatWasAwayIsFollowedAgain) {
     Loop loop;
     std::optional<ClusterRecord> record;
     int complaints = 0;
-    const auto store = std::make_shared<ObjectStore>(client, names, Ordinal{0}, patience);
+    const auto store = std::make_shared<ApiStore>(client, names, Ordinal{0}, patience);
     ObjectWatch watch(loop, client, names, store);
     ASSERT_TRUE(watch.start({[](const auto&) {},
                              [&](const Result<std::optional<ClusterRecord>>& received) {
@@ -298,7 +298,7 @@ TEST_F(AuthoritySecret, ThatIsGoneIsWrittenAgainByAVolumeThatHoldsIt) {
     ASSERT_TRUE(ensure_ca(*client, names, first));
     ClusterRecord record;
     record.revision = RecordRevision{1};
-    ASSERT_TRUE(ObjectStore(client, names, Ordinal{0}, patience).swap({{}, record, {}}));
+    ASSERT_TRUE(ApiStore(client, names, Ordinal{0}, patience).swap({{}, record, {}}));
     ASSERT_TRUE(client->remove(ca_secret_of(names), patience)->ok());
     const auto made = ensure_ca(*client, names, empty);
     ASSERT_FALSE(made) << "the members that run would trust no other authority";

@@ -41,8 +41,8 @@ class ForeignWrites : public ::testing::Test {
     const std::shared_ptr<const Client> client_ = test::shared_server().client();
     const Names names_{test::fresh_name(), "default"};
     int warnings_ = 0;
-    ObjectStore store_{client_, names_, Ordinal{0}, answer_time,
-                       machine::Seal(pki_.path(), [this](const std::string&) { ++warnings_; })};
+    ApiStore store_{client_, names_, Ordinal{0}, answer_time,
+                    machine::Seal(pki_.path(), [this](const std::string&) { ++warnings_; })};
 };
 
 TEST_F(ForeignWrites, ARecordThatAnotherProgramChangedCountsAsNone) {

@@ -93,16 +93,16 @@ class Kubernetes {
     std::optional<ClusterRecord> record() { return *store(0).record(); }
 
   private:
-    kube::ObjectStore& store(std::uint8_t of) {
+    kube::ApiStore& store(std::uint8_t of) {
         auto& store = stores_[of];
         if (!store)
-            store = std::make_unique<kube::ObjectStore>(kube::test::shared_server().client(),
-                                                        names_, Ordinal{of}, minutes(1));
+            store = std::make_unique<kube::ApiStore>(kube::test::shared_server().client(), names_,
+                                                     Ordinal{of}, minutes(1));
         return *store;
     }
 
     kube::Names names_{kube::test::fresh_name(), "default"};
-    std::map<std::uint8_t, std::unique_ptr<kube::ObjectStore>> stores_;
+    std::map<std::uint8_t, std::unique_ptr<kube::ApiStore>> stores_;
 };
 
 class Simulated {
