@@ -39,6 +39,11 @@ std::vector<FileStamp> stamps_now(const CertificatesSpec& spec) {
     return stamps_of(files);
 }
 
+StepAction rotate_ca() { return verb_action({"certificates", "rotate", "--authority"}); }
+StepAction finish_ca_rotation() {
+    return verb_action({"certificates", "rotate", "--authority", "--finish"});
+}
+
 }  // namespace
 
 CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<std::string> names,
@@ -156,7 +161,7 @@ bool Certificates::etcd_is_refused() const {
 
 Finding Certificates::problem() const {
     Finding problem{.topic = Topic::replica,
-                    .what = warning(),
+                    .what = warning().advice,
                     .doing = "the agent tries to renew the certificates every minute",
                     .next_step = {"fix this error, then renew the certificates",
                                   verb_action({"certificates", "rotate"})},
@@ -168,34 +173,35 @@ Finding Certificates::problem() const {
         problem.since = ca->second.end;
         problem.doing = "agents never replace the certificate authority automatically";
         problem.next_step = {"stop all replicas, replace the CA, and start the replicas again",
-                             verb_action({"certificates", "rotate", "--authority", "--finish"})};
+                             finish_ca_rotation()};
     }
     return problem;
 }
 
-std::string Certificates::unfinished_rotation(const std::vector<std::string>& etcd_trusts) const {
-    const std::string command = "quorate certificates rotate --authority";
+NextStep Certificates::unfinished_rotation(const std::vector<std::string>& etcd_trusts) const {
     if (ca_stage_ == pki::Stage::next_is_trusted)
-        return "the CA rotation is unfinished, and the old CA still signs; continue it: " + command;
+        return {"the CA rotation is unfinished, and the old CA still signs; continue it",
+                rotate_ca()};
     if (ca_stage_ == pki::Stage::next_signs)
-        return "the old CA is still trusted; once all clients have restarted with the new files, "
-               "run: " +
-               command + " --finish";
+        return {
+            "the old CA is still trusted; once all clients have restarted with the new files, run",
+            finish_ca_rotation()};
     if (ca_stage_ == pki::Stage::settled && etcd_trusts.size() > 1)
-        return "etcd still trusts the old CA; finish the CA rotation: " + command + " --finish";
+        return {"etcd still trusts the old CA; finish the CA rotation", finish_ca_rotation()};
     return {};
 }
 
-std::string Certificates::warning() const {
+NextStep Certificates::warning() const {
     // etcd reads its certificate at each handshake: without the files new connections fail.
     if (found_.size() < spec_.names.size() && !complained_.empty())
-        return "certificates cannot be read: " + complained_;
+        return {"certificates cannot be read: " + complained_};
     const auto first =
         std::min_element(found_.begin(), found_.end(),
                          [](const auto& a, const auto& b) { return a.second.end < b.second.end; });
     const Instant wall = clock::wall();
     if (ca_is_foreign_)
-        return "ca.crt did not sign the certificates in its directory; restore the correct ca.crt";
+        return {
+            "ca.crt did not sign the certificates in its directory; restore the correct ca.crt"};
     if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
     const Instant end = first->second.end;
     const bool expired = end <= wall;
@@ -205,12 +211,11 @@ std::string Certificates::warning() const {
     const std::string what = "certificate " + (by_ca ? "ca" : first->first) + ".crt " +
                              (expired ? "expired " : "expires ") + utc_text(end);
     if (by_ca && expired)
-        return what +
-               "; stop all replicas, replace the CA with quorate certificates rotate --authority "
-               "--finish, and start them again";
-    if (by_ca) return what + "; replace the CA: quorate certificates rotate --authority";
-    return complained_.empty() ? what + "; it is being renewed"
-                               : what + "; renewal failed: " + complained_;
+        return {what + "; stop all replicas, replace the CA, and start them again",
+                finish_ca_rotation()};
+    if (by_ca) return {what + "; replace the CA", rotate_ca()};
+    return {what +
+            (complained_.empty() ? "; it is being renewed" : "; renewal failed: " + complained_)};
 }
 
 }  // namespace quorate::agent

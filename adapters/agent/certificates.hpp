@@ -52,11 +52,11 @@ class Certificates {
     // refused.
     bool etcd_is_refused() const;
     // A warning about files that cannot be read or do not belong together, or about the first
-    // certificate that ends within 30 days, with the next step. Empty: no warning.
-    std::string warning() const;
-    // How to continue a CA rotation, for an etcd that trusts these fingerprints. Empty: none has
-    // begun.
-    std::string unfinished_rotation(const std::vector<std::string>& etcd_trusts) const;
+    // certificate that ends within 30 days, with the next step. No advice: no warning.
+    NextStep warning() const;
+    // How to continue a CA rotation, for an etcd that trusts these fingerprints. No advice: none
+    // has begun.
+    NextStep unfinished_rotation(const std::vector<std::string>& etcd_trusts) const;
     // The warning as the reason why the replica is not ready. Only if etcd_is_refused().
     Finding problem() const;
 

@@ -43,11 +43,11 @@ MemberStatus ReplicaHealth::own_status() const {
     return own == all.end() ? MemberStatus{} : own->second;
 }
 
-std::string ReplicaHealth::certificate_warning(const State& state,
-                                               const std::vector<std::string>& etcd_trusts) const {
+NextStep ReplicaHealth::certificate_warning(const State& state,
+                                            const std::vector<std::string>& etcd_trusts) const {
     if (!certificates_) return {};
-    const std::string warning = certificates_->warning();
-    if (!warning.empty() || running_rollout(state.facts) != nullptr) return warning;
+    const NextStep warning = certificates_->warning();
+    if (!warning.advice.empty() || running_rollout(state.facts) != nullptr) return warning;
     return certificates_->unfinished_rotation(etcd_trusts);
 }
 

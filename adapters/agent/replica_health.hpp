@@ -27,9 +27,9 @@ class ReplicaHealth {
     std::vector<Finding> problems(const State& state) const;
     std::map<std::uint32_t, MemberStatus> latest() const;  // newest answers, by ordinal
     MemberStatus own_status() const;
-    // `etcd_trusts`: fingerprints of the CAs that etcd was started with. Empty: no warning.
-    std::string certificate_warning(const State& state,
-                                    const std::vector<std::string>& etcd_trusts) const;
+    // `etcd_trusts`: fingerprints of the CAs that etcd was started with. No advice: no warning.
+    NextStep certificate_warning(const State& state,
+                                 const std::vector<std::string>& etcd_trusts) const;
 
     void start();
     void tick(const State& state, pid_t etcd) { health_.tick(state, etcd); }  // every second

@@ -17,6 +17,7 @@
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/explained_of.hpp"
+#include "adapters/status/prompt.hpp"
 #include "adapters/status/status.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/facts/evidence.hpp"
@@ -36,9 +37,18 @@ std::string blocked_by(const AgentConfig& config) {
     return tool.error().where + ": " + tool.error().what;
 }
 
+// The own list may still be that of a former epoch, so the record must agree.
 bool has_desired_size(const Facts& facts) {
-    return facts.desired && facts.own_list &&
-           voters_of(*facts.own_list).size() == facts.desired->replicas;
+    if (!facts.desired || !facts.own_list || !facts.record) return false;
+    std::size_t recorded = 0;
+    for (const auto& [ordinal, entry] : facts.record->replicas)
+        if (entry.member_id != MemberId{}) ++recorded;
+    const std::size_t voters = voters_of(*facts.own_list).size();
+    return voters == facts.desired->size() && recorded >= voters;
+}
+
+Epoch epoch_in(const State& state) {
+    return state.facts.record ? state.facts.record->epoch : Epoch{};
 }
 
 }  // namespace
@@ -121,6 +131,7 @@ struct Service::Shared {
     }
 
     Result<void> approved(const std::string& token) {
+        const Prompt prompt = prompt_of(config.home, config.paths.volume.parent_path());
         {
             const std::lock_guard guard(mutex);
             if (auto may = may_recover(); !may) return may;
@@ -128,15 +139,15 @@ struct Service::Shared {
                 state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
             if (!made || made->token != token)
                 return refused(
-                    "the token does not match the current plan; run quorate recover plan again",
+                    spell(prompt, {"the token does not match the current plan; review it",
+                                   StepAction{ActionKind::plan_recovery}}),
                     "recover");
             if (state.facts.desired && survivor_is_scaled_away(*made, *state.facts.desired)) {
                 const std::uint32_t best = made->survivors.front().ordinal.value;
-                return refused(
-                    "the best survivor, replica " + std::to_string(best) +
-                        ", was removed by a scale-down; bring it back with quorate scale " +
-                        std::to_string(best + 1),
-                    "recover");
+                return refused("the best survivor, replica " + std::to_string(best) +
+                                   ", was removed by a scale-down; " +
+                                   spell(prompt, {"bring it back", scale_to(best + 1)}),
+                               "recover");
             }
         }
         if (const std::string blocked = blocked_by(config); !blocked.empty())
@@ -235,6 +246,7 @@ void Service::decided(const Record& record) {
 
 void Service::publish(const State& state, StatusExtras extras) {
     const std::lock_guard guard(shared_->mutex);
+    if (epoch_in(state) != epoch_in(shared_->state)) shared_->size_reached.reset();
     shared_->state = state;
     if (has_desired_size(state.facts)) shared_->size_reached = state.facts.desired->replicas;
     shared_->extras = std::move(extras);

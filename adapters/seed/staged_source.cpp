@@ -17,6 +17,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/compact.hpp"
+#include "adapters/revisions/import/unpacked_size.hpp"
 #include "adapters/revisions/users.hpp"
 #include "adapters/seed/consent.hpp"
 
@@ -40,7 +41,7 @@ Result<void> check_fits(const Seed& seed, const fs::path& snapshot) {
     if (error) return failed("read", error.value(), snapshot);
     if (size > seed.quota.value)
         return refused("holds " + in_mib(size) + ", and etcd's quota is " +
-                           in_mib(seed.quota.value) + "; raise --quota-backend-bytes",
+                           in_mib(seed.quota.value) + "; " + revisions::how_to_raise_quota,
                        "the snapshot");
     return check_room(disk::workplace(seed.volume), size + beside);
 }

@@ -28,6 +28,7 @@ enum class Phase : std::uint8_t {
     quorum_lost,
     rebuilding,
     restoring,
+    joining,  // after a restore, the other replicas join the one that has the data
     restarting,
     rolling_out,  // Kubernetes has pods to replace
     parked,
@@ -75,9 +76,9 @@ struct AgentReport {
     std::optional<ControlPlaneReport> control_plane = {};
     std::optional<std::string> etcd_exit = {};  // how etcd last ended, while it does not stay up
     std::uint32_t etcd_failures = 0;
-    std::vector<std::string> etcd_trusts = {};    // fingerprints of CAs
-    std::optional<std::string> certificate = {};  // a warning
-    std::vector<Finding> problems = {};           // known from outside the core
+    std::vector<std::string> etcd_trusts = {};  // fingerprints of CAs
+    std::optional<NextStep> certificate = {};   // a warning
+    std::vector<Finding> problems = {};         // known from outside the core
     // Without TLS, the authentication of etcd 3.6 denies the agent even the member's status. Then
     // the member is not ready, but serves clients that log in.
     bool denies_agent = false;

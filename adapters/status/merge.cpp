@@ -187,10 +187,12 @@ Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterVie
     if (status.desired.value_or(0) == 0) return Phase::paused;
     if (any_says(answers, Phase::rebuilding)) return Phase::rebuilding;
     if (view.quorum_lost && !serving) return Phase::quorum_lost;
+    const bool is_complete = is_steady(known, status, view, answers);
+    if (view.phase == Phase::joining && !is_complete) return Phase::joining;
     if (view.stage != RecordStage::formed) return Phase::forming;
     for (const Phase work : {Phase::repairing, Phase::growing, Phase::shrinking})
         if (any_says(answers, work)) return work;
-    return is_steady(known, status, view, answers) ? Phase::steady : Phase::degraded;
+    return is_complete ? Phase::steady : Phase::degraded;
 }
 
 // Takes the operation from the newest record. The file counts only while no agent has read it.

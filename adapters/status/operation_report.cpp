@@ -50,7 +50,8 @@ void describe_rollout(OperationReport& report, const Rollout& rollout, const Fac
     if (report.operation.stage == OperationStage::reverting)
         report.step = "goes back to the former configuration: " + report.step;
     if (turn)
-        report.waits_for = named({*turn}) + " to serve again";
+        report.waits_for =
+            named({*turn}) + (serves(facts, *turn) ? " to restart" : " to serve again");
     else if (const auto unready = left.empty() ? std::nullopt : unready_replica(facts))
         report.waits_for = named({*unready}) + " to be healthy";
 }

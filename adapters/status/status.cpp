@@ -140,7 +140,7 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .refusal = state.request.refusal,
         .set_aside = set_aside_report(extras.former_data)};
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
-    if (!extras.certificate.empty()) report.certificate = extras.certificate;
+    if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;
     // A requested stop is no failure.
     if (!facts.etcd_running && facts.last_exit && state.process.failures > 0)
         report.etcd_exit = explain(Observation{EtcdExited{*facts.last_exit}});
@@ -158,12 +158,21 @@ MemberReport own_report(const State& state, const StatusExtras& extras) {
     return self;
 }
 
+// A restore is done once the seed has the data, and then the cluster has only that member.
+bool joins_after_restore(const Facts& facts, const StatusExtras& extras) {
+    if (!facts.record || !facts.record->operation || extras.size_reached) return false;
+    const Operation& last = *facts.record->operation;
+    return is_restore(last) && last.stage == OperationStage::done &&
+           (facts.record->stage != RecordStage::formed || serves(facts, facts.settings.self));
+}
+
 Phase cluster_phase(const State& state, const StatusExtras& extras) {
     const Facts& facts = state.facts;
     if (parked(state)) return Phase::parked;
     if (const Operation* operation = running_operation(facts))
         return is_restore(*operation) ? Phase::restoring : Phase::restarting;
     if (facts.desired && facts.desired->replicas == 0) return Phase::paused;
+    if (joins_after_restore(facts, extras)) return Phase::joining;
     if (!facts.record || facts.record->stage != RecordStage::formed) return Phase::forming;
     if (facts.record->rebuild) return Phase::rebuilding;
     if (state.space.phase != SpacePhase::enough) return Phase::repairing;

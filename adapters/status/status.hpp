@@ -22,7 +22,7 @@ struct StatusExtras {
     std::optional<Ordinal> authority = {};                 // the replica that holds the lease
     std::optional<ControlPlaneReport> control_plane = {};  // nullopt: none is configured
     std::vector<std::string> etcd_trusts = {};             // Outbox::etcd_trusts
-    std::string certificate = {};                          // Certificates::warning
+    NextStep certificate = {};                             // Certificates::warning
     std::optional<api::Explained> last_decision = {};
     FormerData former_data = {};
     BackupReport backup = {};
@@ -30,7 +30,7 @@ struct StatusExtras {
     bool is_stuck = false;     // the agent; the state is that of its last step
     bool disk_stalls = false;  // a write to etcd's disk has not ended in time
     Bytes quota = {};          // quota_in_force
-    std::optional<std::uint32_t> size_reached = {};  // the desired size that was last reached
+    std::optional<std::uint32_t> size_reached = {};  // the desired size last reached in this epoch
 };
 
 // nullopt: before its first event the agent knows nothing, not even its addresses.

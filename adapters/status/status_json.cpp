@@ -71,6 +71,14 @@ struct JsonFields<StepAction> {
 };
 
 template <>
+struct JsonFields<NextStep> {
+    static void of(auto& field, auto& x) {
+        field("step", x.advice);
+        field("action", x.action);
+    }
+};
+
+template <>
 struct JsonFields<Finding> {
     static void of(auto& field, auto& x) {
         field("topic", x.topic);
@@ -78,8 +86,7 @@ struct JsonFields<Finding> {
         field("since_us", x.since);
         field("what", x.what);
         field("doing", x.doing);
-        field("step", x.next_step.advice);
-        field("action", x.next_step.action);
+        JsonFields<NextStep>::of(field, x.next_step);
     }
 };
 
@@ -237,8 +244,7 @@ struct JsonFields<ParkedReport> {
         field("cause", x.cause);
         field("replica", x.replica);
         field("reason", x.reason);
-        field("step", x.next_step.advice);
-        field("action", x.next_step.action);
+        JsonFields<NextStep>::of(field, x.next_step);
     }
 };
 
@@ -438,9 +444,13 @@ nlohmann::json json_of(const ClusterStatus& status) {
     nlohmann::json json = encoded(status);
     if (status.parked) add_command(json["parked"], status.parked->next_step, status.prompt);
     add_commands(json["problems"], status.problems, status.prompt);
-    for (std::size_t i = 0; i < status.members.size(); ++i)
-        if (const auto& own = status.members[i].agent)
-            add_commands(json["members"][i]["problems"], own->problems, status.prompt);
+    for (std::size_t i = 0; i < status.members.size(); ++i) {
+        const auto& own = status.members[i].agent;
+        if (!own) continue;
+        nlohmann::json& member = json["members"][i];
+        add_commands(member["problems"], own->problems, status.prompt);
+        if (own->certificate) member["certificate"] = spell(status.prompt, *own->certificate);
+    }
     if (status.operation && status.operation->can_be_cancelled)
         json["operation"]["cancel"] = command_line(status.prompt, {ActionKind::abort_operation});
     nlohmann::json& backup = json["backup"] = backup_json(status.backup);

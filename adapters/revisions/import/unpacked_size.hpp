@@ -12,6 +12,11 @@
 
 namespace quorate::revisions {
 
+// For a source that does not fit. It is read before the place of the cluster is known.
+inline constexpr const char* how_to_raise_quota =
+    "raise the quota: quorate set quota=SIZE, for a new cluster quorate up --set quota=SIZE, in "
+    "Kubernetes kubectl quorate resize --storage SIZE";
+
 class UnpackedSize {
   public:
     // `beside`: any path on the disk that is written to.
@@ -40,7 +45,7 @@ class UnpackedSize {
 
     tl::unexpected<Failure> too_large() const {
         return refused("unpacks to more than " + std::to_string(size_max_ >> 20) +
-                           " MiB; if the database is really so large, raise --quota-backend-bytes",
+                           " MiB; if the database is really so large, " + how_to_raise_quota,
                        "");
     }
 

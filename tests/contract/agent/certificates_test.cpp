@@ -7,6 +7,7 @@
 #include <ctime>
 
 #include "adapters/pki/pki.hpp"
+#include "adapters/status/prompt.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::agent {
@@ -49,7 +50,7 @@ struct CertificatesTest : testing::Test {
                                    }});
         certificates.start();
         loop.run();
-        warning = certificates.warning();
+        warning = spell(Prompt(), certificates.warning());
         refused = certificates.etcd_is_refused();
         tasks.stop();
     }

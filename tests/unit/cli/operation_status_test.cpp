@@ -57,8 +57,11 @@ TEST_F(OperationStatus, ARolloutShowsItsProgressAndTheWayToCancel) {
     });
     EXPECT_EQ(render_operation(merged()),
               "operation: the title\n"
-              "  restarts replica 1 (1 of 3 done); waits for replica 1 to serve again\n"
+              "  restarts replica 1 (1 of 3 done); waits for replica 1 to restart\n"
               "  to cancel: quorate abort --dir D\n");
+    for (State& state : agents)
+        state.facts.probes[Ordinal{1}].status = {};
+    EXPECT_THAT(printed(), HasSubstr("waits for replica 1 to serve again\n"));
 }
 
 TEST_F(OperationStatus, AClusterIsNotSteadyWhileAnOperationRuns) {
@@ -87,6 +90,15 @@ TEST_F(OperationStatus, ARestoreIsShownWhileNoAgentAnswers) {
     const auto status = agent::merge({.desired = 3, .record = agents[0].facts.record}, {});
     EXPECT_EQ(status.phase, Phase::restoring);
     EXPECT_THAT(render_operation(status), Not(HasSubstr("to cancel")));
+}
+
+TEST_F(OperationStatus, AfterARestoreTheOtherReplicasAreJoining) {
+    runs(Restore{}, OperationStage::done);
+    agents.resize(1);
+    EXPECT_EQ(merged().phase, Phase::joining);
+    agents[0].facts.record->stage = RecordStage::forming;
+    EXPECT_EQ(merged().phase, Phase::joining);
+    EXPECT_NE(agent::status_of(agents[0], {.size_reached = 3})->view.phase, Phase::joining);
 }
 
 TEST_F(OperationStatus, TheNewestRecordCounts) {

@@ -119,8 +119,8 @@ TEST(Status, CertificatesAreReportedByTheOwnAgent) {
     EXPECT_EQ(quiet["etcd_trusts"], Json::array());
     const Json self =
         status_from(state_of_three(), {.etcd_trusts = {"0123456789abcdef"},
-                                       .certificate = "certificate ca.crt expires soon"})["self"];
-    EXPECT_EQ(self["certificate"], "certificate ca.crt expires soon");
+                                       .certificate = {"certificate ca.crt expires soon"}})["self"];
+    EXPECT_EQ(self["certificate"]["step"], "certificate ca.crt expires soon");
     EXPECT_EQ(self["etcd_trusts"], Json({"0123456789abcdef"}));
 }
 

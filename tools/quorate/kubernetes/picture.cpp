@@ -148,7 +148,7 @@ std::string render_verdict(const Picture& picture, const Spoken& spoken) {
     text += render_quota(status.members);
     text += render_backup(status);
     text += render_unresolved(status.members);
-    text += in_kubectls_words(render_troubles(status.members), spoken);
+    text += render_troubles(status);
     for (const auto& [pod, silent_because] : picture.pods)
         if (!silent_because.empty())
             text += pod.name + " does not answer: " + silent_because + "\n";

@@ -168,13 +168,16 @@ std::string render_unresolved(const MemberReports& members) {
     return names.empty() ? "" : "other replicas cannot resolve the DNS name of: " + names + "\n";
 }
 
-std::string render_troubles(const MemberReports& members) {
+std::string render_troubles(const agent::ClusterStatus& status) {
     std::string text;
-    for (const MemberReport& member : members) {
+    for (const MemberReport& member : status.members) {
         if (!member.agent) continue;
-        for (const auto& trouble : {member.agent->etcd_exit, member.agent->certificate})
-            if (trouble && !is_among_problems(*member.agent, *trouble))
-                text += member.name + ": " + *trouble + "\n";
+        const auto add = [&](const NextStep& trouble) {
+            if (!is_among_problems(*member.agent, trouble.advice))
+                text += member.name + ": " + spell(status.prompt, trouble) + "\n";
+        };
+        if (member.agent->etcd_exit) add({*member.agent->etcd_exit});
+        if (member.agent->certificate) add(*member.agent->certificate);
         if (!member.agent->stop_waits_for.empty())
             text += member.name + ": was asked to stop, but keeps etcd serving; it waits for " +
                     member.agent->stop_waits_for + "\n";
@@ -267,7 +270,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour) {
     text += render_quota(status.members);
     text += render_others(status.other_members);
     text += render_unresolved(status.members);
-    text += render_troubles(status.members);
+    text += render_troubles(status);
     text += render_set_aside(status.members);
     text += render_backup(status);
     if (const auto& last = status.last_decision)

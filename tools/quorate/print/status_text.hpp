@@ -33,7 +33,7 @@ std::string render_unresolved(const MemberReports& members);
 
 // A line for each member whose etcd does not stay up, whose certificate ends soon, or whose stop is
 // deferred.
-std::string render_troubles(const MemberReports& members);
+std::string render_troubles(const agent::ClusterStatus& status);
 
 // A line for each member of etcd that belongs to no replica.
 std::string render_others(const std::vector<agent::OtherMember>& others);
