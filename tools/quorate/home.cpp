@@ -49,7 +49,6 @@ std::string default_dir() {
 }
 
 Result<void> must_own(const machine::Layout& layout) {
-    if (is_pod(layout)) return {};
     const std::string take_over =
         "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
     const auto owner = other_owner_of(layout.cluster());

@@ -50,15 +50,14 @@ std::string seen_by_migration(const migration::MigrationEntry& entry) {
 }  // namespace
 
 migration::MigrationFiles migration_files(const machine::Layout& layout) {
-    return migration::MigrationFiles(is_pod(layout) ? std::filesystem::path(kube::pod_data_dir)
-                                                    : layout.cluster());
+    return migration::MigrationFiles(layout.cluster());
 }
 
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
     const migration::MigrationFiles files = migration_files(layout);
     const auto request = files.read_request().value_or(std::nullopt);
     const auto state = files.read_state().value_or(std::nullopt);
-    if (!state || is_pod(layout)) return std::nullopt;
+    if (!state) return std::nullopt;
     const ClientSwitch clients(files.folder());
     const std::string then = request ? request->then : state->then;
     const std::string apply = "quorate migrate apply --token " + state->token + in_dir(layout);

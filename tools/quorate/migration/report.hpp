@@ -23,7 +23,7 @@ struct MigrationReport {
     std::string go_back;  // cancels it
 };
 
-// Those of the cluster in this directory, or of this pod.
+// Those of the cluster in this directory of `quorate up`.
 migration::MigrationFiles migration_files(const machine::Layout& layout);
 
 // Of the migration into this directory. nullopt: none runs or waits for a person.

@@ -16,12 +16,6 @@ using Row = std::vector<std::string>;
 
 }  // namespace
 
-std::string text_in(const Json& object, const char* key) {
-    if (!object.is_object() || !object.contains(key) || object[key].is_null()) return "-";
-    const std::string text = plain_text(object[key]);
-    return text.empty() ? "-" : text;
-}
-
 std::string render_table(const std::vector<Row>& rows) {
     std::vector<std::size_t> widths(rows.empty() ? 0 : rows.front().size());
     for (const Row& row : rows)

@@ -18,9 +18,6 @@ std::string render_whole(const api::Explained& decision, Ordinal replica);
 
 nlohmann::json as_json(const api::Explained& decision, Ordinal replica);
 
-// The value for a column; "-" when there is none.
-std::string text_in(const nlohmann::json& object, const char* key);
-
 // Columns with two spaces between them.
 std::string render_table(const std::vector<std::vector<std::string>>& rows);
 

@@ -78,7 +78,8 @@ class LocalLogs final : public Logs {
         auto found = QUORATE_TRY(read_decisions(remote_.journal_folder(replica), replica, query));
         // Replica 0 gets the data of a migration.
         if (replica == Ordinal{0} && !query.event)
-            for (api::Explained& step : migration_decisions(migration_files(remote_.layout())))
+            for (api::Explained& step :
+                 migration_decisions(migration::MigrationFiles(remote_.migration_folder())))
                 found.push_back({replica, std::move(step)});
         return found;
     }

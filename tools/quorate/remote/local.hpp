@@ -14,6 +14,7 @@ class LocalRemote : public Remote {
     const machine::Layout& layout() const { return layout_; }
     virtual std::filesystem::path journal_folder(Ordinal replica) const = 0;
     virtual std::filesystem::path etcd_log_file(Ordinal replica) const = 0;
+    virtual std::filesystem::path migration_folder() const = 0;  // of migration::MigrationFiles
     // " --dir D", or nothing where there is only one directory.
     virtual std::string dir_option() const = 0;
     // Deletes these folders of set-aside data, and returns the others, newest first.

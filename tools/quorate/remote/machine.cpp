@@ -49,6 +49,8 @@ std::filesystem::path MachineRemote::journal_folder(Ordinal replica) const {
     return layout().journal(replica);
 }
 
+std::filesystem::path MachineRemote::migration_folder() const { return layout().cluster(); }
+
 std::filesystem::path MachineRemote::etcd_log_file(Ordinal replica) const {
     return layout().etcd_log(replica);
 }

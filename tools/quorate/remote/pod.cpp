@@ -44,6 +44,8 @@ class PodCertificates final : public LocalCertificates {
 
 std::filesystem::path PodRemote::journal_folder(Ordinal) const { return kube::pod_journal_dir; }
 
+std::filesystem::path PodRemote::migration_folder() const { return kube::pod_data_dir; }
+
 std::filesystem::path PodRemote::etcd_log_file(Ordinal) const { return kube::pod_etcd_log; }
 
 Result<std::vector<agent::KeptFolder>> PodRemote::purge_set_aside(

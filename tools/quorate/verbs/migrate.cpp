@@ -17,6 +17,7 @@
 #include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
+#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -211,7 +212,8 @@ class MigrationCommand {
 
 Exit status(const MigrateArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    const auto state = migration_files(layout).read_state();
+    const migration::MigrationFiles files(local_remote(layout.root())->migration_folder());
+    const auto state = files.read_state();
     if (!state) return fail(Exit::failed, state.error());
     if (!*state) {
         std::cout << "no migration was planned in " << layout.root().string()
@@ -282,7 +284,8 @@ void add_migrate(const Verb& program) {
     shown.runs([arguments] { return status(*arguments); });
 
     add("explain", "prints each decision of the migration, with its rule").runs([arguments] {
-        return replay_migration(migration_files(home_at(arguments->dir)), false);
+        const migration::MigrationFiles files(local_remote(arguments->dir)->migration_folder());
+        return replay_migration(files, false);
     });
 
     const Verb aborted =

@@ -82,8 +82,8 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
                 path +
                     ": not found; specify a cluster directory, exported journals, or --namespace");
         into.name += (into.name.empty() ? "" : ", ") + home_at(path).root().filename().string();
-        std::ranges::move(migration_decisions(migration_files(home_at(path))),
-                          std::back_inserter(into.migration));
+        const migration::MigrationFiles files(local_remote(path)->migration_folder());
+        std::ranges::move(migration_decisions(files), std::back_inserter(into.migration));
         for (const fs::path& one : journals_at(path))
             if (const auto read = read_account(one, into); !read)
                 into.notes.push_back("Left out: " + text_of(read.error()));
