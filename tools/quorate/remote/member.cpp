@@ -41,6 +41,11 @@ BackupOwner former_owner(const machine::Layout& layout) {
 Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs::path& keys,
                                    const std::optional<std::string>& cluster) {
     const ClusterStatus status = QUORATE_TRY(status_after_stall(target));
+    const auto answers = [](const MemberReport& member) { return member.agent.has_value(); };
+    if (status.desired != 0U && std::ranges::none_of(status.members, answers))
+        return unavailable("no agent answers, so it is not known which member serves; see " +
+                               target.command("status"),
+                           target.name());
     const MemberReport* found = nullptr;
     for (const MemberReport& member : status.members)
         if (serves_quorate(member) &&

@@ -79,6 +79,7 @@ class Remote {
     virtual Result<void> approve_recovery(Ordinal agent, const std::string& token) const = 0;
 
     // A client of a member that serves. It must not outlive this object. Refused: none serves.
+    // Unavailable: that is not known.
     virtual Result<ServingMember> member(MemberChoice choice) = 0;
 
     // These must not outlive this object either. Refused: this user may not change the cluster, or

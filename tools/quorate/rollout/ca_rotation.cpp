@@ -109,4 +109,9 @@ Exit rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
     return Exit::ok;
 }
 
+bool is_ca_rotation(const Operation& operation) {
+    return operation.title == title_of_step(CaRollout::begin) ||
+           operation.title == title_of_step(CaRollout::finish);
+}
+
 }  // namespace quorate::cli

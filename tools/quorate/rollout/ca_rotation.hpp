@@ -7,11 +7,14 @@
 #pragma once
 
 #include "adapters/pki/ca_rotation.hpp"
+#include "core/model/operation.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 
 // Prints each step and every failure. `timeout` is that of watch_operation().
 Exit rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
+
+bool is_ca_rotation(const Operation& operation);
 
 }  // namespace quorate::cli
