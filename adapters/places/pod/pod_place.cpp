@@ -119,8 +119,10 @@ PodPlace::PodPlace(Spec spec)
 agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     using agent::ends_with;
     const Pod& pod = spec_.pod;
-    // By this file, the commands that are run in the pod know where they are.
-    if (auto noted = replace_file(machine::Layout(kube::pod_run_dir).pod(), pod.name() + "\n");
+    // By this file, the commands that are run in the pod know where they are: its lines are the
+    // pod and the home of the cluster.
+    if (auto noted = replace_file(machine::Layout(kube::pod_run_dir).pod(),
+                                  pod.name() + "\n" + spec_.config.home + "\n");
         !noted)
         return ends_with(Exit::failed, noted.error());
     // These two run at once, since one waits for a program and the other for the API server.

@@ -16,21 +16,6 @@ const Spoken db{"db", " --namespace prod"};
 
 // --- Words ---------------------------------------------------------------------------------------
 
-TEST(KubectlWords, CommandsOfAgentsBecomeThoseOfKubectl) {
-    EXPECT_EQ(in_kubectls_words("bring them back, or run: quorate recover plan", db),
-              "bring them back, or run: kubectl quorate recover plan db --namespace prod");
-    EXPECT_EQ(in_kubectls_words("bring it back with quorate scale 3", db),
-              "bring it back with kubectl scale statefulset db --namespace prod --replicas 3");
-    EXPECT_EQ(in_kubectls_words("quorate recover apply --token 1a", db),
-              "kubectl quorate recover apply db --namespace prod --token 1a");
-}
-
-TEST(KubectlWords, WhatIsNoCommandStaysAsItIs) {
-    for (const char* text : {"kubectl quorate status db", "quorate serves on",
-                             "/run/quorate status", "requorate status", "quorate scale", ""})
-        EXPECT_EQ(in_kubectls_words(text, db), text);
-}
-
 TEST(KubectlWords, AMissingRightIsNamedWithVerbAndResource) {
     const Failure failure = failure_in(
         "Error from server (Forbidden): pods \"db-1\" is forbidden: User \"eve\" cannot create "
@@ -192,7 +177,7 @@ TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
               "db-0  yes    voter   serving  a0         3.6.16  -          5m\n"
               "db-1  yes    leader  serving  a1         3.6.16  yes        5m\n"
               "db-2  no     voter   voting   a2         3.6.16  -          -\n");
-    EXPECT_EQ(render_verdict(picture, db),
+    EXPECT_EQ(render_verdict(picture),
               "db is degraded: 2 of 3 ready, epoch 1, record 9\n"
               "backup: unknown; no agent reports it\n"
               "db-2 does not answer: the pod does not exist\n");
@@ -245,7 +230,7 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
     EXPECT_EQ(json_of(picture)["status"]["phase"], "unknown");
     EXPECT_NE(render_replicas(picture, Width::normal, five_minutes_later).find("db-0  no     -"),
               std::string::npos);
-    EXPECT_NE(render_verdict(picture, db).find("db-0 does not answer: User \"eve\" cannot create"),
+    EXPECT_NE(render_verdict(picture).find("db-0 does not answer: User \"eve\" cannot create"),
               std::string::npos);
 }
 
@@ -256,7 +241,7 @@ TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     answer.view.parked = {ParkedBy::space, {}, "the database is full", step};
     answer.view.diagnosis.findings = {{Topic::parked, {}, {}, "the database is full", "", step}};
     replies[0].output = agent::statuses_text({answer});
-    const std::string text = render_verdict(picture_of(statefulset, replies, db), db);
+    const std::string text = render_verdict(picture_of(statefulset, replies, db));
     EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),
               std::string::npos)

@@ -67,7 +67,7 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
     const FileDescriptor file(create_private_file(part.path()));
     if (file.get() < 0) return fail(Exit::failed, failed("create", errno, part.path()).value());
     if (const auto copied = cluster.exec(pod, command, file.get()); !copied)
-        return print_failure(copied.error(), cluster.spoken());
+        return print_failure(copied.error());
     if (auto whole = revisions::unpack_snapshot(part.path(), to); !whole)
         return fail(Exit::failed,
                     "the download is incomplete: " + whole.error().what + "; try again");
@@ -94,20 +94,20 @@ std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words) 
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     const auto pod = pod_with_store(*cluster, place);
-    if (!pod) return print_failure(pod.error(), cluster->spoken());
+    if (!pod) return print_failure(pod.error());
     if (!*pod) return std::nullopt;
     // A private key stays on this machine, so the data comes here instead.
     if (const auto key = std::ranges::find(words, "--identity");
         key != words.end() && present(*std::next(key))) {
         const auto reached = reach_store(*cluster, place);
         if (reached) return std::nullopt;
-        return print_failure(reached.error(), cluster->spoken());
+        return print_failure(reached.error());
     }
     const bool gets = words.front() == "get";
     const std::string to = gets ? std::exchange(words.back(), "-") : "";
     words.insert(words.begin(), {"quorate", "snapshot"});
     if (gets) return download(*cluster, **pod, words, to);
-    return print_failure(cluster->become(**pod, words), cluster->spoken());
+    return print_failure(cluster->become(**pod, words));
 }
 
 }  // namespace quorate::cli::kubectl

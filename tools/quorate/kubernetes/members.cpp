@@ -19,10 +19,11 @@ const Words list_members = {"etcdctl", "--endpoints=https://127.0.0.1:2379", "me
 
 // Without a quorum no member answers a linearizable request, and etcdctl gives up after five
 // seconds.
-Failure in_time(Failure failure) {
+Failure in_time(const Cluster& cluster, Failure failure) {
     if (failure.what.find("context deadline exceeded") == std::string::npos) return failure;
     return {FailureKind::unavailable,
-            "etcd did not list its members in time, so quorum may be lost; see quorate status",
+            "etcd did not list its members in time, so quorum may be lost; see " +
+                cluster.command("status"),
             failure.where};
 }
 
@@ -36,7 +37,7 @@ Result<Json> list_of(const Cluster& cluster) {
             if (json.is_object() && json.contains("members")) return json["members"];
             last = {FailureKind::refused, "etcdctl did not print a member list", pod.name};
         } else if (pod.object.is_object()) {
-            last = in_time(text.error());
+            last = in_time(cluster, text.error());
         }
     }
     return tl::unexpected(last);
@@ -57,13 +58,13 @@ Exit members(const MembersArguments& arguments) {
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
     const auto record = record_of(*cluster);
-    if (!record) return print_failure(record.error(), cluster->spoken());
+    if (!record) return print_failure(record.error());
     const auto list = list_of(*cluster);
     const Roster roster = roster_of(cluster->name(), list ? *list : Json(), **record);
     if (!printed(arguments.format, json_of(roster)))
         std::cout << render_roster(roster) << std::flush;
     // The record alone is useful too: a recovery is based on it.
-    if (!list) return print_failure(list.error(), cluster->spoken());
+    if (!list) return print_failure(list.error());
     return Exit::ok;
 }
 

@@ -51,7 +51,7 @@ Exit pause(const CommonArguments& arguments) {
         return fail(Exit::refused, cluster->name() + " cannot be paused: " + why);
     const auto scaled = cluster->scale(
         cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
-    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
+    if (!scaled) return print_failure(scaled.error());
     std::cout << cluster->name() << " is pausing: its " << cluster->replicas()
               << " replicas will stop, but members and data are kept; resume with "
               << cluster->command("resume") << std::endl;
@@ -76,7 +76,7 @@ Exit resume(const ResumeArguments& arguments) {
                 "(see kubectl quorate members): a lower count would remove members");
     const auto scaled =
         cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
-    if (!scaled) return print_failure(scaled.error(), cluster->spoken());
+    if (!scaled) return print_failure(scaled.error());
     std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return Exit::ok;
 }

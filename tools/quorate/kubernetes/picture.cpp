@@ -66,8 +66,7 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     std::vector<agent::AgentStatus> answers;
     for (const PodReply& one : replies) {
         auto own = agent::statuses_in(one.output.value_or(""));
-        picture.pods.push_back({one.pod, !one.output
-                                             ? in_kubectls_words(one.output.error().what, spoken)
+        picture.pods.push_back({one.pod, !one.output   ? one.output.error().what
                                          : own.empty() ? "its response has an unknown format"
                                                        : ""});
         if (!own.empty()) answers.push_back(std::move(own.front()));
@@ -134,7 +133,7 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
     return render_table(rows);
 }
 
-std::string render_verdict(const Picture& picture, const Spoken& spoken) {
+std::string render_verdict(const Picture& picture) {
     const agent::ClusterStatus& status = picture.status;
     const auto ready = std::ranges::count(status.members, true, &agent::MemberReport::ready);
     std::string text = text_field(picture.statefulset, "/metadata/name");

@@ -40,9 +40,9 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments, const 
 
 Exit finish_policy(const Cluster& cluster) {
     const auto change = unfinished_change(cluster);
-    if (!change) return print_failure(change.error(), cluster.spoken());
+    if (!change) return print_failure(change.error());
     const auto cleared = *change ? clear_change(cluster) : Result<void>();
-    return cleared ? Exit::ok : print_failure(cleared.error(), cluster.spoken());
+    return cleared ? Exit::ok : print_failure(cleared.error());
 }
 
 Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span wait) {

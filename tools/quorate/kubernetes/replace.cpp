@@ -82,7 +82,7 @@ Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, 
         return fail(Exit::failed, cluster.name() + " was deleted but could not be recreated: " +
                                       refusal + to_continue);
     if (auto noted = note_change(cluster, {change.command, nullptr}); !noted)
-        return print_failure(noted.error(), cluster.spoken());
+        return print_failure(noted.error());
     for (const char* fixed : {"/spec/podManagementPolicy", "/spec/volumeClaimTemplates"})
         if (field(created, fixed) != field(wanted, fixed))
             return fail(Exit::refused,
@@ -107,7 +107,7 @@ tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,
     auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster;
     const auto change = unfinished_change(*cluster);
-    if (!change) return tl::unexpected(print_failure(change.error(), cluster->spoken()));
+    if (!change) return tl::unexpected(print_failure(change.error()));
     if (!*change) return cluster;
     if ((*change)->command.front() != verb)
         return tl::unexpected(fail(Exit::refused, "another change of " + cluster->name() +
@@ -132,8 +132,7 @@ Exit check_replacement(const Cluster& cluster, const Json& statefulset) {
 }
 
 Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
-    if (auto noted = note_change(cluster, change); !noted)
-        return print_failure(noted.error(), cluster.spoken());
+    if (auto noted = note_change(cluster, change); !noted) return print_failure(noted.error());
     std::cout << "replacing the StatefulSet; if this step is interrupted, run: "
               << line_to_continue(cluster, change) << std::endl;
     const auto deleted =

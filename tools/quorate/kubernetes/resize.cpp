@@ -56,7 +56,7 @@ class Resize {
         const auto replacement = prepare();
         if (!replacement) return replacement.error();
         if (const auto noted = note_change(cluster_, {command(), nullptr}); !noted)
-            return print_failure(noted.error(), cluster_.spoken());
+            return print_failure(noted.error());
         if (const Exit done = enlarge_claims(); done != Exit::ok) return done;
         if (const Exit done = await_volumes(); done != Exit::ok) return done;
         if (*replacement)
@@ -120,7 +120,7 @@ class Resize {
 
     Exit enlarge_claims() const {
         if (const auto patched = patch_claims("--dry-run=none"); !patched)
-            return print_failure(patched.error(), cluster_.spoken());
+            return print_failure(patched.error());
         std::cout << "the PersistentVolumeClaims now request " << arguments_.storage
                   << "; waiting for the storage driver" << std::endl;
         return Exit::ok;
@@ -166,17 +166,17 @@ class Resize {
     // The chart sets the same variable, so the next helm upgrade restarts nothing.
     Exit restart_pods() const {
         auto now = cluster_.statefulset_now();
-        if (!now) return print_failure(now.error(), cluster_.spoken());
+        if (!now) return print_failure(now.error());
         const Json* claim = data_template_in(*now);
         if (claim == nullptr)
             return fail(Exit::failed, "the StatefulSet was deleted in the meantime");
         const auto set = cluster_.kubectl(
             {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate",
              "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)});
-        if (!set) return print_failure(set.error(), cluster_.spoken());
+        if (!set) return print_failure(set.error());
         // From here on, Kubernetes and the agents finish the change by themselves.
         if (const auto cleared = clear_change(cluster_); !cleared)
-            return print_failure(cleared.error(), cluster_.spoken());
+            return print_failure(cleared.error());
         std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;
         const bool rolled = polling_of_controllers(wait_).until([&] {
             now = cluster_.statefulset_now();

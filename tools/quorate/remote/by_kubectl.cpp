@@ -68,9 +68,7 @@ class KubectlLogs final : public Logs {
             });
     }
 
-    std::string causes_outside() const override {
-        return render_verdict(whole_picture(cluster_), cluster_.spoken());
-    }
+    std::string causes_outside() const override { return render_verdict(whole_picture(cluster_)); }
 
     // A connection that breaks in the middle must leave no file that looks like a journal.
     Result<std::filesystem::path> journal(Ordinal replica,
@@ -119,8 +117,8 @@ Exit KubectlRemote::print_status(const OutputFormat& format) {
     const kubectl::Picture seen = whole_picture(cluster_);
     if (!printed(format, json_of(seen))) {
         const auto width = format.name == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
-        std::cout << render_replicas(seen, width, std::time(nullptr))
-                  << render_verdict(seen, cluster_.spoken()) << std::flush;
+        std::cout << render_replicas(seen, width, std::time(nullptr)) << render_verdict(seen)
+                  << std::flush;
     }
     const auto answers = [](const kubectl::PodReport& pod) { return pod.silent_because.empty(); };
     // A paused cluster has no pods.
@@ -164,16 +162,12 @@ std::unique_ptr<Logs> KubectlRemote::logs() const {
     return std::make_unique<KubectlLogs>(cluster_);
 }
 
-std::string KubectlRemote::reworded(const std::string& text) const {
-    return in_kubectls_words(text, cluster_.spoken());
+agent::Prompt KubectlRemote::prompt() const {
+    return agent::prompt_of_kubectl(cluster_.name(), cluster_.spoken().flags);
 }
 
 Exit KubectlRemote::print_failure(const Failure& failure) const {
-    return kubectl::print_failure(failure, cluster_.spoken());
-}
-
-std::string KubectlRemote::spell(const std::string& verb, const std::string& flags) const {
-    return cluster_.command(verb) + flags;
+    return kubectl::print_failure(failure);
 }
 
 void KubectlLocator::add_options(const Verb& verb) { kubectl::add_target(verb, arguments_); }

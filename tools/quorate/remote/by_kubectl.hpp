@@ -26,11 +26,10 @@ class KubectlRemote final : public Remote {
     std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
-    std::string reworded(const std::string& text) const override;
+    agent::Prompt prompt() const override;
     Exit print_failure(const Failure& failure) const override;
 
   private:
-    std::string spell(const std::string& verb, const std::string& flags) const override;
     Result<std::string> relay(Ordinal agent, const char* option, const std::string& value) const;
 
     kubectl::Cluster cluster_;

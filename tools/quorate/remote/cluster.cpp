@@ -111,11 +111,11 @@ void add_target_by_flag(const Verb& verb, CommonArguments& arguments) {
     add_target_as("--statefulset", verb, arguments);
 }
 
-Exit print_failure(const Failure& failure, const Spoken& spoken) {
+Exit print_failure(const Failure& failure) {
     const Exit exit = failure.kind == FailureKind::refused       ? Exit::refused
                       : failure.kind == FailureKind::unavailable ? Exit::unreachable
                                                                  : Exit::failed;
-    return fail(exit, in_kubectls_words(text_of(failure), spoken));
+    return fail(exit, text_of(failure));
 }
 
 // --- Finding it ----------------------------------------------------------------------------------
@@ -135,7 +135,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     if (!listed && listed.error().kind == FailureKind::refused &&
         listed.error().where == cluster.kubectl_.front())
         return tl::unexpected(fail(Exit::usage, listed.error()));  // kubectl cannot be run
-    if (!listed) return tl::unexpected(print_failure(listed.error(), cluster.spoken_));
+    if (!listed) return tl::unexpected(print_failure(listed.error()));
     const Json& all = (*listed)["items"];
     std::optional<Json> found;
     for (const Json& one : all)
@@ -158,7 +158,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
     cluster.statefulset_ = std::move(*found);
     cluster.name_ = cluster.spoken_.name = cluster.statefulset_["metadata"]["name"];
     auto pods = cluster.pods_now();
-    if (!pods) return tl::unexpected(print_failure(pods.error(), cluster.spoken_));
+    if (!pods) return tl::unexpected(print_failure(pods.error()));
     cluster.pods_ = std::move(*pods);
     return cluster;
 }

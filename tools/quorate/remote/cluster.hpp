@@ -109,6 +109,6 @@ class Cluster {
 };
 
 // Prints why a call failed and returns the exit code: there was no answer, or it was refused.
-Exit print_failure(const Failure& failure, const Spoken& spoken);
+Exit print_failure(const Failure& failure);
 
 }  // namespace quorate::cli::kubectl

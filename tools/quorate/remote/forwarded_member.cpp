@@ -72,7 +72,8 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     // The last one: replica 0 leads more often, since it starts first.
     const auto& pods = cluster.pods();
     const auto pod = std::find_if(pods.rbegin(), pods.rend(), is_ready);
-    if (pod == pods.rend()) return refused("no pod is ready; see quorate status", cluster.name());
+    if (pod == pods.rend())
+        return refused("no pod is ready; see " + cluster.command("status"), cluster.name());
     if (auto written = write_ca(cluster, scratch / "authority"); !written)
         return tl::unexpected(written.error());
     if (auto written = write_signing_key(cluster, scratch / "authority"); !written)

@@ -62,10 +62,9 @@ class LocalLogs final : public Logs {
     Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
         const std::filesystem::path file = remote_.etcd_log_file(replica);
         if (!present(file))
-            return refused(
-                "there is no log: etcd has not been started on this volume yet; quorate explain "
-                "shows why",
-                file);
+            return refused("there is no log: etcd has not been started on this volume yet; " +
+                               remote_.command("explain") + " shows why",
+                           file);
         const auto last = QUORATE_TRY(process::last_lines(file, lines));
         std::string text;
         for (const std::string& line : last)
@@ -186,19 +185,12 @@ Result<void> LocalRemote::approve_recovery(Ordinal agent, const std::string& tok
 
 std::unique_ptr<Logs> LocalRemote::logs() const { return std::make_unique<LocalLogs>(*this); }
 
-std::string LocalRemote::reworded(const std::string& text) const { return text; }
-
 Exit LocalRemote::print_failure(const Failure& failure) const {
     return fail(failure.kind == FailureKind::refused ? Exit::refused : Exit::unreachable, failure);
 }
 
 Exit LocalRemote::print_file_failure(const Failure& failure) const {
     return fail(Exit::failed, failure);
-}
-
-std::string LocalRemote::spell(const std::string& verb, const std::string& flags) const {
-    const bool is_default = layout_.root() == home_at(default_dir()).root();
-    return "quorate " + verb + flags + (is_default ? "" : in_dir(layout_));
 }
 
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {

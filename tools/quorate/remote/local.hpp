@@ -30,13 +30,10 @@ class LocalRemote : public Remote {
     Result<std::string> recovery_plan(Ordinal agent) const final;
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const final;
     std::unique_ptr<Logs> logs() const final;
-    std::string reworded(const std::string& text) const final;
     Exit print_failure(const Failure& failure) const final;
     Exit print_file_failure(const Failure& failure) const final;
 
   private:
-    std::string spell(const std::string& verb, const std::string& flags) const final;
-
     machine::Layout layout_;
 };
 

@@ -66,6 +66,12 @@ Result<std::vector<agent::KeptFolder>> MachineRemote::purge_set_aside(
 
 std::string MachineRemote::name() const { return layout().root(); }
 
+agent::Prompt MachineRemote::prompt() const {
+    agent::Prompt prompt = agent::prompt_on_machine(layout().root());
+    if (layout().root() == home_at(default_dir()).root()) prompt.flags.clear();
+    return prompt;
+}
+
 std::vector<Replica> MachineRemote::replicas() const {
     std::vector<Replica> found;
     for (Ordinal i{0}; i.value < limits::replicas_max; ++i.value)

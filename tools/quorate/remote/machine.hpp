@@ -17,6 +17,7 @@ class MachineRemote final : public LocalRemote {
         Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
 
     std::string name() const override;
+    agent::Prompt prompt() const override;
     std::vector<Replica> replicas() const override;
     Result<void> check_owner() const override;
     std::optional<std::filesystem::path> own_folder() const override;

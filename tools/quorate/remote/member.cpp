@@ -52,7 +52,7 @@ Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs
             (found == nullptr || (choice == MemberChoice::leader && member.leader)))
             found = &member;
     if (found == nullptr || !status.lineage || !status.epoch)
-        return refused("no member is serving; see quorate status", target.name());
+        return refused("no member is serving; see " + target.command("status"), target.name());
     const std::string& url = found->client_url;
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://"))

@@ -1,6 +1,7 @@
 #include "tools/quorate/remote/pod.hpp"
 
 #include <cstdlib>
+#include <sstream>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
@@ -55,6 +56,15 @@ Result<std::vector<agent::KeptFolder>> PodRemote::purge_set_aside(
     return agent::kept_folders_in(kept);
 }
 
+// Most next steps need kubectl, and it prints what a command in a pod reports.
+agent::Prompt PodRemote::prompt() const {
+    std::istringstream lines(read_file(layout().pod()).value_or(std::nullopt).value_or(""));
+    std::string pod;
+    std::string home;
+    lines >> pod >> home;
+    return agent::prompt_of(home);
+}
+
 // The backup's pod has no replica.
 std::vector<Replica> PodRemote::replicas() const {
     const std::string text = read_file(layout().pod()).value_or(std::nullopt).value_or("");
@@ -76,6 +86,7 @@ Result<ClusterStatus> PodRemote::status() {
     for (auto& one : asked)
         if (auto other = one.get()) answers.push_back(std::move(*other));
     ClusterStatus merged = merge({.authority = lease_holder_in(answers)}, answers);
+    merged.prompt = prompt();
     merged.backup_step = agent::backup_step_in_pods;
     return merged;
 }

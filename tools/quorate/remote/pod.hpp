@@ -19,6 +19,7 @@ class PodRemote final : public LocalRemote {
         Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
 
     std::string name() const override { return "this pod"; }
+    agent::Prompt prompt() const override;
     std::vector<Replica> replicas() const override;
     bool reaches_all_replicas() const override { return false; }
     Result<ClusterStatus> status() override;

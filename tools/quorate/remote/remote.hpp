@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/status/prompt.hpp"
 #include "tools/cli/exit.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
@@ -89,18 +90,17 @@ class Remote {
     virtual Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) = 0;
     virtual Result<std::unique_ptr<Restores>> restores(const std::string& verb) const = 0;
 
+    // Where the person types commands; it spells next steps (adapters/status/prompt.hpp).
+    virtual agent::Prompt prompt() const = 0;
     // A command for this cluster that works as it is printed. `flags` begins with a space.
     std::string command(const std::string& verb, const std::string& flags = "") const {
-        return spell(verb, flags);
+        agent::ShellWords words{verb};
+        if (!flags.empty()) words.push_back(flags.substr(1));
+        return command_line(prompt(), agent::verb_action(std::move(words)));
     }
-    // A text of an agent, with the commands of the program that the person uses.
-    virtual std::string reworded(const std::string& text) const = 0;
     // Both return the exit code. The second is for work on a replica's files, which needs no agent.
     virtual Exit print_failure(const Failure& failure) const = 0;
     virtual Exit print_file_failure(const Failure& failure) const { return print_failure(failure); }
-
-  private:
-    virtual std::string spell(const std::string& verb, const std::string& flags) const = 0;
 };
 
 // For copies of a database: the cluster's own folder, or else $TMPDIR, which is often small.

@@ -3,7 +3,6 @@
 
 #include <yaml-cpp/emitter.h>
 
-#include <array>
 #include <charconv>
 #include <ctime>
 #include <nlohmann/json.hpp>
@@ -17,35 +16,6 @@ namespace {
 using Json = nlohmann::json;
 
 bool is_digit(char letter) { return letter >= '0' && letter <= '9'; }
-
-bool starts_word(const std::string& text, std::size_t at) {
-    return at == 0 || text[at - 1] == ' ' || text[at - 1] == '\n';
-}
-
-// Verbs that this program has too, longest first.
-constexpr std::array<std::string_view, 10> verbs = {"certificates rotate",
-                                                    "certificates list",
-                                                    "recover plan",
-                                                    "recover apply",
-                                                    "journal export",
-                                                    "status",
-                                                    "abort",
-                                                    "explain",
-                                                    "members",
-                                                    "replay"};
-
-// "quorate scale 3" at `at`: where it ends, and the number.
-std::optional<std::pair<std::size_t, std::string>> scale_at(const std::string& text,
-                                                            std::size_t at) {
-    constexpr std::string_view command = "quorate scale ";
-    if (text.compare(at, command.size(), command) != 0) return std::nullopt;
-    std::size_t end = at + command.size();
-    std::string number;
-    for (; end < text.size() && is_digit(text[end]); ++end)
-        number += text[end];
-    if (number.empty()) return std::nullopt;
-    return std::pair(end, number);
-}
 
 constexpr std::string_view exit_line = "command terminated with exit code ";
 
@@ -131,34 +101,6 @@ void emit(YAML::Emitter& out, const Json& json) {
 }
 
 }  // namespace
-
-std::string in_kubectls_words(const std::string& text, const Spoken& spoken) {
-    const std::string target = " " + spoken.name + spoken.flags;
-    std::string said;
-    std::size_t at = 0;
-    while (at < text.size()) {
-        if (text.compare(at, 8, "quorate ") != 0 || !starts_word(text, at) ||
-            said.ends_with("kubectl ")) {
-            said += text[at++];
-            continue;
-        }
-        if (const auto scaled = scale_at(text, at)) {
-            said += "kubectl scale statefulset" + target + " --replicas " + scaled->second;
-            at = scaled->first;
-            continue;
-        }
-        std::size_t length = 0;
-        for (const std::string_view verb : verbs)
-            if (length == 0 && text.compare(at + 8, verb.size(), verb) == 0) length = verb.size();
-        if (length == 0) {
-            said += text[at++];
-            continue;
-        }
-        said += "kubectl quorate " + text.substr(at + 8, length) + target;
-        at += 8 + length;
-    }
-    return said;
-}
 
 std::optional<int> exit_in(const std::string& err) {
     const std::size_t at = err.rfind(exit_line);

@@ -1,5 +1,4 @@
-// Turns the messages of kubectl, the API server and the agents into text for users of
-// kubectl. Pure.
+// Turns the messages of kubectl and the API server into text for users of kubectl. Pure.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -16,9 +15,6 @@ struct Spoken {
     std::string name;
     std::string flags;
 };
-
-// Replaces commands of `quorate`, which agents name as the next step, with those of kubectl.
-std::string in_kubectls_words(const std::string& text, const Spoken& spoken);
 
 // Why a call of kubectl failed, from its stderr. Refused: the API server or the program in the pod
 // refused; when a right is missing, the text names its verb and resource. Unavailable: there was no

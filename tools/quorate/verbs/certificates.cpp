@@ -70,8 +70,7 @@ Exit print_certificates(const Remote& target, const std::vector<Reply<Certificat
     std::string silent;
     for (const auto& [replica, folder] : replies) {
         if (!folder) {
-            silent +=
-                replica.name + " does not answer: " + target.reworded(folder.error().what) + "\n";
+            silent += replica.name + " does not answer: " + folder.error().what + "\n";
             continue;
         }
         all.emplace_back(json_of_folder(*folder)).emplace("pod", replica.name);

@@ -64,8 +64,7 @@ Exit explain(const ExplainArguments& arguments) {
         std::cout << logs->causes_outside() << std::flush;
     for (const auto& [replica, answer] : *replies)
         if (!answer)
-            warn("the journal of " + replica.name +
-                 " could not be read: " + target->reworded(answer.error().what));
+            warn("the journal of " + replica.name + " could not be read: " + answer.error().what);
     return any_answered(*replies) || replies->empty() ? Exit::ok : Exit::unreachable;
 }
 

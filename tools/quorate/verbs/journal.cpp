@@ -93,7 +93,7 @@ Exit download_journals(const DownloadArguments& arguments) {
             ++fetched;
             std::cout << *line << std::endl;
         } else {
-            warn(target->reworded(text_of(line.error())));
+            warn(text_of(line.error()));
         }
     }
     if (fetched == 0) return fail(Exit::unreachable, "no journal was fetched");

@@ -39,7 +39,7 @@ Exit no_agent_did(const Remote& target, const std::vector<Reply<Answer>>& replie
         if (cause.empty()) cause = " (" + replica.name + ": " + answer.error().what + ")";
     }
     return fail(Exit::unreachable,
-                "no agent answers" + target.reworded(cause) + "; see " + target.command("status"));
+                "no agent answers" + cause + "; see " + target.command("status"));
 }
 
 void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status) {

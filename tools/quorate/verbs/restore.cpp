@@ -139,7 +139,7 @@ class RestoreCommand {
         else if (has_quorum(target_) == false)
             plan.without_quorum = true;
         else  // the cluster may serve, so the plan alone would not explain the missing comparison
-            warn(target_.reworded(text_of(member.error())));
+            warn(text_of(member.error()));
         const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
         if (agreed) bind_plan(plan, record_);
         if (const Exit shown = keep_and_print(*preview); shown != Exit::ok) return shown;
