@@ -50,6 +50,8 @@ inline StepAction scale_to(std::uint32_t replicas) {
     return {.kind = ActionKind::scale, .replicas = replicas};
 }
 
+// A member of this type is initialized with `NextStep()`. After `{}`, g++ 12 wrongly warns that its
+// action may be uninitialized.
 struct NextStep {
     std::string advice = {};                // printed before the command, with a colon between
     std::optional<StepAction> action = {};  // absent: no command does it

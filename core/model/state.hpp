@@ -190,7 +190,7 @@ struct ReplicaState {
     std::uint32_t exits_seen = 0;  // how many of facts.exits were handled
     bool condemned = false;        // etcd refused this data, or said that its member was removed
     std::string reason;            // why data is set aside, admission asked, or the replica parked
-    NextStep next_step;            // for the operator, while parked
+    NextStep next_step = NextStep();  // for the operator, while parked
     bool operator==(const ReplicaState&) const = default;
 };
 
@@ -243,7 +243,7 @@ struct ClusterState {
     ClusterPhase phase = ClusterPhase::following;
     Instant since;
     std::string reason;
-    NextStep next_step;
+    NextStep next_step = NextStep();
     Instant retry_at;  // the record is not written again before this
     bool operator==(const ClusterState&) const = default;
 };
@@ -289,7 +289,7 @@ struct AlarmState {
     Instant since;  // of this phase
     Instant retry_at;
     std::string reason;  // while parked
-    NextStep next_step;
+    NextStep next_step = NextStep();
     bool operator==(const AlarmState&) const = default;
 };
 
@@ -310,7 +310,7 @@ struct SpaceState {
     std::uint32_t compactions = 0;            // done for this alarm; each leaves less
     SmallMap<Ordinal, Instant> defragmented;  // when each replica was, since the last compaction
     std::string reason;                       // while parked
-    NextStep next_step;
+    NextStep next_step = NextStep();
     bool operator==(const SpaceState&) const = default;
 };
 
@@ -345,7 +345,7 @@ struct RestoreState {
     OperationId discarded;  // the last restore whose prepared data this life has deleted
     Instant retry_at;
     std::string reason;  // while parked
-    NextStep next_step;
+    NextStep next_step = NextStep();
     bool operator==(const RestoreState&) const = default;
 };
 
@@ -354,7 +354,7 @@ struct RolloutState {
     RolloutPhase phase = RolloutPhase::idle;
     Instant retry_at;
     std::string reason;  // while parked
-    NextStep next_step;
+    NextStep next_step = NextStep();
     bool operator==(const RolloutState&) const = default;
 };
 
