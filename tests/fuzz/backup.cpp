@@ -55,7 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     parse_ancestry(input);
     snapshot_of(input);
     OneObject store(input);
-    LeaseTimes leases;
+    quorate::revisions::LeaseTimes leases;
     const auto see = [](const quorate::etcd::Change&) {};
     (void)read_piece(store, {"x", {}, {}, {}, false}, {}, see, leases);
     Manifest base;
