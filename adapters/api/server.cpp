@@ -40,7 +40,7 @@ grpc::Status status_of(const Failure& failure) {
     return {grpc::StatusCode::UNKNOWN, text};
 }
 
-struct Follower {
+struct Subscriber {
     std::deque<Explained> waiting;
 };
 
@@ -70,12 +70,12 @@ class Service final : public Agent::Service {
 
     grpc::Status Follow(grpc::ServerContext* context, const FollowRequest* request,
                         grpc::ServerWriter<Decision>* writer) override {
-        Follower self;
+        Subscriber self;
         std::unique_lock lock(mutex_);
-        if (followers_.size() >= followers_max)
+        if (subscribers_.size() >= followers_max)
             return {grpc::StatusCode::RESOURCE_EXHAUSTED,
                     std::to_string(followers_max) + " live views are already open; close one"};
-        followers_.push_back(&self);
+        subscribers_.push_back(&self);
         lock.unlock();
         writer->SendInitialMetadata();
         EventSeq last = send_recent(EventSeq{request->after()}, *writer);
@@ -94,7 +94,7 @@ class Service final : public Agent::Service {
             lock.lock();
             if (!written) break;
         }
-        std::erase(followers_, &self);
+        std::erase(subscribers_, &self);
         return grpc::Status::OK;
     }
 
@@ -144,11 +144,11 @@ class Service final : public Agent::Service {
 
     void publish(const Explained& explained) {
         const std::lock_guard lock(mutex_);
-        for (Follower* follower : followers_) {
-            if (follower->waiting.size() >= follower_queue_max) follower->waiting.pop_front();
-            follower->waiting.push_back(explained);
+        for (Subscriber* subscriber : subscribers_) {
+            if (subscriber->waiting.size() >= follower_queue_max) subscriber->waiting.pop_front();
+            subscriber->waiting.push_back(explained);
         }
-        if (!followers_.empty()) changed_.notify_all();
+        if (!subscribers_.empty()) changed_.notify_all();
     }
 
     void end() {
@@ -158,8 +158,8 @@ class Service final : public Agent::Service {
     }
 
   private:
-    // The follower is registered before this call, so no decision is lost between these and the new
-    // ones.
+    // The subscriber is registered before this call, so no decision is lost between these and the
+    // new ones.
     EventSeq send_recent(EventSeq after, grpc::ServerWriter<Decision>& writer) {
         if (!handlers_.recent) return after;
         const auto recent = handlers_.recent(recent_max, std::nullopt);
@@ -187,7 +187,7 @@ class Service final : public Agent::Service {
     Handlers handlers_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::vector<Follower*> followers_;
+    std::vector<Subscriber*> subscribers_;
     bool ending_ = false;
 };
 

@@ -50,17 +50,17 @@ Failure failure_of(const etcd::Answer<T>& answer, const std::string& where) {
 Result<std::optional<Proof>> prove(etcd::Client& member, const revisions::LogHash& log,
                                    const revisions::Content& content, const std::string& name) {
     const auto answer = member.hash(content.revision, hash_deadline);
-    const auto* said = std::get_if<ContentHash>(&answer);
-    if (said == nullptr) return std::optional<Proof>();
-    const auto own = log.hash(content.revision, said->compact_revision);
+    const auto* reported = std::get_if<ContentHash>(&answer);
+    if (reported == nullptr) return std::optional<Proof>();
+    const auto own = log.hash(content.revision, reported->compact_revision);
     if (!own) return std::optional<Proof>();
-    if (*own != said->hash)
+    if (*own != reported->hash)
         return refused(
             "the snapshot differs from the member at revision " +
                 std::to_string(content.revision.value) +
                 "; the snapshot was discarded; check whether the members' data is consistent",
             name);
-    return std::optional(Proof{said->hash, said->compact_revision});
+    return std::optional(Proof{reported->hash, reported->compact_revision});
 }
 
 // The file with zeros in place of free pages, which hold what was deleted, and a new trailer.

@@ -190,15 +190,15 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
         unread_.reset();
     }
     const auto answer = member.hash(reached_, proof_deadline);
-    const auto* said = std::get_if<ContentHash>(&answer);
-    if (said == nullptr) return false;
-    const auto own = log_.hash(reached_, said->compact_revision);
+    const auto* reported = std::get_if<ContentHash>(&answer);
+    if (reported == nullptr) return false;
+    const auto own = log_.hash(reached_, reported->compact_revision);
     if (!own) return false;
-    if (*own != said->hash)
+    if (*own != reported->hash)
         return refused("the backup's hash does not match the member's at revision " +
                            std::to_string(reached_.value),
                        snapshot_.name);
-    log_.forget(reached_, said->compact_revision);
+    log_.forget(reached_, reported->compact_revision);
     return true;
 }
 

@@ -183,25 +183,25 @@ Result<void> Repeater::compare_hashes(etcd::Client& target) {
         return unavailable("is not serving requests", new_etcd);
     // Of "now": for the newest revision by its number, Client::hash reads the whole store twice.
     const auto answer = target.hash(Revision{}, hash_deadline);
-    const auto* said = std::get_if<ContentHash>(&answer);
-    if (said == nullptr) return failure_of(answer);
-    if (said->revision > reached_) return changed_by_another(said->revision, reached_);
-    if (said->revision < reached_)
+    const auto* reported = std::get_if<ContentHash>(&answer);
+    if (reported == nullptr) return failure_of(answer);
+    if (reported->revision > reached_) return changed_by_another(reported->revision, reached_);
+    if (reported->revision < reached_)
         return refused(
-            "is missing the changes after revision " + std::to_string(said->revision.value),
+            "is missing the changes after revision " + std::to_string(reported->revision.value),
             new_etcd);
     const auto is_equal = [&](const ContentHash& theirs) {
         compacted_ = theirs.compact_revision;
         const auto expected = compacted_ == assumed ? own.get() : log_.hash(reached_, compacted_);
         return expected.value_or(theirs.hash) == theirs.hash;
     };
-    if (is_equal(*said)) return {};
+    if (is_equal(*reported)) return {};
     // Any client may have compacted the store to revision 0. From then on etcd answers
     // "now" with the hash of that compaction [etcd v3.6.16 server/storage/mvcc/hash.go HashByRev].
     const auto by_number = target.hash(reached_, hash_deadline);
-    said = std::get_if<ContentHash>(&by_number);
-    if (said == nullptr) return failure_of(by_number);
-    if (is_equal(*said)) return {};
+    reported = std::get_if<ContentHash>(&by_number);
+    if (reported == nullptr) return failure_of(by_number);
+    if (is_equal(*reported)) return {};
     return refused("differs from the source at revision " + std::to_string(reached_.value),
                    new_etcd);
 }

@@ -12,8 +12,8 @@
 namespace quorate::peer {
 namespace {
 
-// The first letter opens a session, and the second one reports in it.
-constexpr int letters_at_most = 2;
+// The first request opens a session, and the second one reports in it.
+constexpr int attempts_max = 2;
 
 http::Request request_to(const Address& address, std::string_view path) {
     const auto* socket = std::get_if<UnixSocket>(&address);
@@ -59,7 +59,7 @@ struct Client::Wire {
     }
 
     Result<http::Response> send(const PeerReport& own, Span deadline) {
-        return post(letters_path, to_wire({self, peer, own, session}), deadline);
+        return post(report_path, to_wire({self, peer, own, session}), deadline);
     }
 
     Result<http::Response> post(std::string_view path, std::string body, Span deadline) {
@@ -77,13 +77,13 @@ struct Client::Wire {
     }
 
     Result<SignedReport> answer(const PeerReport& own, const http::Response& response) const {
-        auto letter =
-            response.body.size() > letter_size_max ? std::nullopt : from_wire(response.body);
-        if (!letter || letter->from != peer || letter->to != self ||
-            letter->answers != own.sequence || of_other_clusters(letter->report, own))
+        auto signed_report =
+            response.body.size() > report_size_max ? std::nullopt : from_wire(response.body);
+        if (!signed_report || signed_report->from != peer || signed_report->to != self ||
+            signed_report->answers != own.sequence || of_other_clusters(signed_report->report, own))
             return refused("the response is from the wrong agent or answers a different request",
                            where());
-        return std::move(*letter);
+        return std::move(*signed_report);
     }
 
     const Address address;
@@ -121,10 +121,11 @@ Result<PeerReport> Client::exchange(const PeerReport& own, Span deadline) {
         if (auto looked = wire_->look_at_files(); !looked) return tl::unexpected(looked.error());
         const auto response = wire_->send(own, until - clock::since_boot());
         if (!response) return tl::unexpected(response.error());
-        auto letter = wire_->answer(own, *response);
-        if (!letter) return tl::unexpected(letter.error());
-        wire_->session = letter->session;
-        if (letter->taken || attempt == letters_at_most) return std::move(letter->report);
+        auto signed_report = wire_->answer(own, *response);
+        if (!signed_report) return tl::unexpected(signed_report.error());
+        wire_->session = signed_report->session;
+        if (signed_report->taken || attempt == attempts_max)
+            return std::move(signed_report->report);
     }
 }
 

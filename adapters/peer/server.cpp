@@ -65,28 +65,29 @@ struct Server::Running {
         if (call.path == drain_path)
             return handlers.drain(call.body) ? http::Page{200, "drained"}
                                              : http::Page{409, "the member was not drained"};
-        const auto letter = call.path == letters_path ? from_wire(call.body) : std::nullopt;
-        if (!letter) return {400, "the request is not an agent report"};
+        const auto signed_report = call.path == report_path ? from_wire(call.body) : std::nullopt;
+        if (!signed_report) return {400, "the request is not an agent report"};
         // In this order: the answer contains only what was known before this report.
         auto own = handlers.report();
         if (!own) return {503, "the cluster record is not known yet"};
         const std::vector<std::string> names = names_shown(call.tls);
-        const Verdict verdict = sessions.judge(*letter, agent_named(names), *own);
-        if (verdict.doubt) return doubted(*verdict.doubt, *letter, names);
+        const Verdict verdict = sessions.judge(*signed_report, agent_named(names), *own);
+        if (verdict.doubt) return doubted(*verdict.doubt, *signed_report, names);
         if (verdict.taken) {
-            handlers.came_from(letter->from, std::string(call.address));
-            handlers.on_report(letter->from, letter->report);
+            handlers.came_from(signed_report->from, std::string(call.address));
+            handlers.on_report(signed_report->from, signed_report->report);
         }
         return {200,
-                to_wire({self, letter->from, std::move(*own), verdict.session,
-                         letter->report.sequence, verdict.taken}),
+                to_wire({self, signed_report->from, std::move(*own), verdict.session,
+                         signed_report->report.sequence, verdict.taken}),
                 "application/x-protobuf"};
     }
 
-    http::Page doubted(Doubt doubt, const SignedReport& letter,
+    http::Page doubted(Doubt doubt, const SignedReport& signed_report,
                        const std::vector<std::string>& names) const {
-        const std::string what = "a report from replica " + std::to_string(letter.from.value) +
-                                 " to replica " + std::to_string(letter.to.value) + ", sent by " +
+        const std::string what = "a report from replica " +
+                                 std::to_string(signed_report.from.value) + " to replica " +
+                                 std::to_string(signed_report.to.value) + ", sent by " +
                                  listed(names) + ": " + meaning_of(doubt);
         handlers.doubted(doubt, what);
         return {403, what};
@@ -101,7 +102,7 @@ struct Server::Running {
             http::Server::start(loop, to_text(address),
                                 {.answer = [this](const http::Call& call) { return answer(call); },
                                  .method = "POST",
-                                 .body_max = letter_size_max,
+                                 .body_max = report_size_max,
                                  .kept = connection_age_max,
                                  .tls = [this] { return tls().value_or(nullptr); }});
         if (!started)

@@ -79,21 +79,22 @@ const char* meaning_of(Doubt doubt) {
     return "?";
 }
 
-Verdict Sessions::judge(const SignedReport& letter, std::optional<Ordinal> certified,
+Verdict Sessions::judge(const SignedReport& signed_report, std::optional<Ordinal> certified,
                         const PeerReport& own) {
     const auto doubted = [](Doubt doubt) { return Verdict{doubt, false, 0}; };
     if (!certified) return doubted(Doubt::stranger);
-    if (*certified != letter.from || letter.from == self_) return doubted(Doubt::other_sender);
-    if (letter.to != self_) return doubted(Doubt::other_addressee);
-    if (of_other_clusters(letter.report, own)) return doubted(Doubt::other_lineage);
-    Session& session = open_[letter.from];
-    if (session.number == 0 || letter.session != session.number ||
-        letter.report.boot != session.boot) {
-        session = {fresh_number(), letter.report.boot, 0};
+    if (*certified != signed_report.from || signed_report.from == self_)
+        return doubted(Doubt::other_sender);
+    if (signed_report.to != self_) return doubted(Doubt::other_addressee);
+    if (of_other_clusters(signed_report.report, own)) return doubted(Doubt::other_lineage);
+    Session& session = open_[signed_report.from];
+    if (session.number == 0 || signed_report.session != session.number ||
+        signed_report.report.boot != session.boot) {
+        session = {fresh_number(), signed_report.report.boot, 0};
         return {std::nullopt, false, session.number};
     }
-    if (letter.report.sequence <= session.sequence) return doubted(Doubt::replayed);
-    session.sequence = letter.report.sequence;
+    if (signed_report.report.sequence <= session.sequence) return doubted(Doubt::replayed);
+    session.sequence = signed_report.report.sequence;
     return {std::nullopt, true, session.number};
 }
 

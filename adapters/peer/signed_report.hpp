@@ -1,6 +1,5 @@
-// A letter carries one report, and must prove its sender to be accepted. An agent may report only
-// for its own replica: its certificate names the ordinal, and the sender in the letter must be the
-// same.
+// A signed report must prove its sender to be accepted. An agent may report only for its own
+// replica: its certificate names the ordinal, and the sender in the report must be the same.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +28,7 @@ struct SignedReport {
     bool taken = false;         // false: not sent in the present session; send it again
 };
 
-// Why a letter is not accepted.
+// Why a signed report is not accepted.
 enum class Doubt {
     other_ca,         // its certificate is not of this cluster
     expired,          // its certificate has expired, or is not valid yet
@@ -46,18 +45,18 @@ const char* meaning_of(Doubt doubt);
 struct Verdict {
     std::optional<Doubt> doubt;
     bool taken = false;
-    std::uint64_t session = 0;  // for the next letter; a new one when not taken
+    std::uint64_t session = 0;  // for the next signed report; a new one when not taken
 };
 
-// Accepts each report once. A letter must name a session that this agent has opened since it
+// Accepts each report once. A signed report must name a session that this agent has opened since it
 // started. Only an answer to the sender contains the number of its session. Within one session,
-// sequence numbers must rise. So a recorded letter that is sent again is not accepted.
+// sequence numbers must rise. So a recorded signed report that is sent again is not accepted.
 class Sessions {
   public:
     explicit Sessions(Ordinal self) : self_(self) {}
 
     // `certified`: the replica whose agent the connection's certificate names.
-    Verdict judge(const SignedReport& letter, std::optional<Ordinal> certified,
+    Verdict judge(const SignedReport& signed_report, std::optional<Ordinal> certified,
                   const PeerReport& own);
 
   private:

@@ -38,14 +38,14 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
 
 }  // namespace
 
-std::string to_wire(const SignedReport& letter) {
+std::string to_wire(const SignedReport& signed_report) {
     v1::SignedReport message;
-    message.set_from(letter.from.value);
-    message.set_to(letter.to.value);
-    message.set_report(wire::encode(letter.report));
-    message.set_session(letter.session);
-    message.set_answers(letter.answers);
-    message.set_taken(letter.taken);
+    message.set_from(signed_report.from.value);
+    message.set_to(signed_report.to.value);
+    message.set_report(wire::encode(signed_report.report));
+    message.set_session(signed_report.session);
+    message.set_answers(signed_report.answers);
+    message.set_taken(signed_report.taken);
     return message.SerializeAsString();
 }
 

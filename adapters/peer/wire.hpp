@@ -1,5 +1,5 @@
-// Encodes letters, reads the files of a certificate, and words the messages that server and client
-// share. Internal header of adapters/peer.
+// Encodes signed reports, reads the files of a certificate, and words the messages that server and
+// client share. Internal header of adapters/peer.
 #pragma once
 
 #include <filesystem>
@@ -15,15 +15,15 @@
 
 namespace quorate::peer {
 
-// A letter of nine replicas takes less than 1 KB. A larger body than this is not a letter.
-inline constexpr std::size_t letter_size_max = 64 << 10;
+// A signed report of nine replicas takes less than 1 KB. A larger body is refused.
+inline constexpr std::size_t report_size_max = 64 << 10;
 
-// The path that letters are sent to.
-inline constexpr std::string_view letters_path = "/report";
+// The path that signed reports are sent to.
+inline constexpr std::string_view report_path = "/report";
 // Asks an agent to drain its member, which is about to be removed. The body is hex(member id).
 inline constexpr std::string_view drain_path = "/drain";
 
-std::string to_wire(const SignedReport& letter);
+std::string to_wire(const SignedReport& signed_report);
 // nullopt: the bytes hold no report, or one with impossible values.
 std::optional<SignedReport> from_wire(std::string_view bytes);
 

@@ -163,12 +163,12 @@ Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
 // The readable part of a line of etcd's log. Other lines and truncated ones stay as they are.
 std::string words_of(const std::string& line) {
     using Json = nlohmann::ordered_json;
-    const Json said = parse_ordered_json(line);
-    if (!said.is_object() || !said.contains("msg") || !said["msg"].is_string()) return line;
-    std::string words = said["msg"].get<std::string>();
+    const Json entry = parse_ordered_json(line);
+    if (!entry.is_object() || !entry.contains("msg") || !entry["msg"].is_string()) return line;
+    std::string words = entry["msg"].get<std::string>();
     constexpr std::array<std::string_view, 6> beside{"msg",    "level",      "ts",
                                                      "caller", "stacktrace", "logger"};
-    for (const auto& [key, value] : said.items()) {
+    for (const auto& [key, value] : entry.items()) {
         if (std::find(beside.begin(), beside.end(), key) != beside.end()) continue;
         const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
         words += (key == "error" ? ": " : ", " + key + " ") + text;

@@ -156,7 +156,7 @@ struct Peer : testing::TestWithParam<Over> {
     http::Request request(const char* scheme = "https://") const {
         const auto* port = std::get_if<TcpPort>(&*address);
         http::Request request{scheme + (port != nullptr ? to_text(reached()) : "localhost") +
-                              std::string(letters_path)};
+                              std::string(report_path)};
         request.method = "POST";
         if (port == nullptr) request.socket = std::get<UnixSocket>(*address).path;
         request.body = to_wire({one, zero, report(1)});
@@ -321,7 +321,7 @@ TEST_P(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
         loop, place,
         {.answer = [&](const http::Call&) { return asked = true, http::Page{}; },
          .method = "POST",
-         .body_max = letter_size_max,
+         .body_max = report_size_max,
          .tls = [&] { return server_context(held(files("expired")), credulous); }});
     ASSERT_TRUE(listening) << listening.error().what;
     address = GetParam() == Over::tcp ? Address(TcpPort{"127.0.0.1", (*listening)->port()})
@@ -523,7 +523,7 @@ TEST_P(Peer, WhatIsNoReportIsRefused) {
     EXPECT_EQ(status_of([](auto& sent) { sent.method = "PUT"; }), 405U);
     EXPECT_EQ(status_of([](auto& sent) { sent.url += "s"; }), 400U);
     EXPECT_EQ(status_of([](auto& sent) { sent.body = "x" + sent.body; }), 400U);
-    EXPECT_EQ(status_of([](auto& sent) { sent.body.resize(letter_size_max + 1); }), 413U);
+    EXPECT_EQ(status_of([](auto& sent) { sent.body.resize(report_size_max + 1); }), 413U);
     EXPECT_TRUE(received.empty());
 }
 
@@ -546,42 +546,45 @@ TEST(AddressText, IsASocketOrAHostAndItsPort) {
 struct Forged : testing::Test {
     Sessions sessions{zero};
     PeerReport own = report(1);
-    SignedReport letter(std::uint64_t sequence, std::uint64_t session, std::uint64_t boot = 7) {
+    SignedReport signed_report(std::uint64_t sequence, std::uint64_t session,
+                               std::uint64_t boot = 7) {
         return {one, zero, report(sequence, boot), session};
     }
-    Verdict judged(const SignedReport& letter) { return sessions.judge(letter, letter.from, own); }
+    Verdict judged(const SignedReport& signed_report) {
+        return sessions.judge(signed_report, signed_report.from, own);
+    }
 };
 
 TEST_F(Forged, SwappedAddressee) {
-    SignedReport swapped = letter(1, 0);
+    SignedReport swapped = signed_report(1, 0);
     swapped.to = two;
     EXPECT_EQ(judged(swapped).doubt, Doubt::other_addressee);
 }
 
 TEST_F(Forged, RecordedInAnEarlierLifeOfTheAddressee) {
     Sessions before{zero};
-    const auto session = before.judge(letter(1, 0), one, own).session;
-    ASSERT_TRUE(before.judge(letter(1, session), one, own).taken);
-    const Verdict now = judged(letter(1, session));
+    const auto session = before.judge(signed_report(1, 0), one, own).session;
+    ASSERT_TRUE(before.judge(signed_report(1, session), one, own).taken);
+    const Verdict now = judged(signed_report(1, session));
     EXPECT_FALSE(now.taken);
     EXPECT_NE(now.session, session);
 }
 
 TEST_F(Forged, RecordedInAnEarlierLifeOfTheSender) {
-    const auto session = judged(letter(9, 0)).session;
-    ASSERT_TRUE(judged(letter(9, session)).taken);
-    const auto later = judged(letter(1, 0, 8)).session;
-    ASSERT_TRUE(judged(letter(1, later, 8)).taken);
-    EXPECT_FALSE(judged(letter(9, session)).taken);
-    EXPECT_FALSE(judged(letter(10, session)).taken);
+    const auto session = judged(signed_report(9, 0)).session;
+    ASSERT_TRUE(judged(signed_report(9, session)).taken);
+    const auto later = judged(signed_report(1, 0, 8)).session;
+    ASSERT_TRUE(judged(signed_report(1, later, 8)).taken);
+    EXPECT_FALSE(judged(signed_report(9, session)).taken);
+    EXPECT_FALSE(judged(signed_report(10, session)).taken);
 }
 
 TEST_F(Forged, UnderTheSessionOfAnother) {
-    const auto session = judged(letter(1, 0)).session;
-    SignedReport other = letter(1, session);
+    const auto session = judged(signed_report(1, 0)).session;
+    SignedReport other = signed_report(1, session);
     other.from = two;
     EXPECT_FALSE(judged(other).taken);
-    EXPECT_TRUE(judged(letter(1, session)).taken) << "and it closes no other one";
+    EXPECT_TRUE(judged(signed_report(1, session)).taken) << "and it closes no other one";
 }
 
 TEST(AgentNamed, OnlyByExactlyOneAgentsName) {
