@@ -6,8 +6,8 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 
-#include "adapters/agent/disk_probe.hpp"
-#include "adapters/agent/health.hpp"
+#include "adapters/agent/health/disk_probe.hpp"
+#include "adapters/agent/health/health.hpp"
 #include "adapters/api/server.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"

@@ -122,7 +122,7 @@ def is_pure(folder):
 def may_include(folder, target):
     if folder == target:
         return True
-    if folder == "adapters/agent" and target.startswith("adapters/places/"):
+    if folder.startswith("adapters/agent") and target.startswith("adapters/places/"):
         return False
     for prefix, seen in WIDE:
         if folder == prefix or folder.startswith(prefix + "/"):

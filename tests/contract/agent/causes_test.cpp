@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "adapters/agent/crash_loop.hpp"
+#include "adapters/agent/health/crash_loop.hpp"
 #include "adapters/places/pod/identity.hpp"
 #include "tests/support/temp_dir.hpp"
 

@@ -1,4 +1,4 @@
-#include "adapters/agent/replica_health.hpp"
+#include "adapters/agent/health/replica_health.hpp"
 
 #include <string_view>
 #include <utility>

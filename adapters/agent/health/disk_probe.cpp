@@ -1,4 +1,4 @@
-#include "adapters/agent/disk_probe.hpp"
+#include "adapters/agent/health/disk_probe.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

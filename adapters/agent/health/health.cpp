@@ -1,9 +1,9 @@
-#include "adapters/agent/health.hpp"
+#include "adapters/agent/health/health.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include "adapters/agent/disk_probe.hpp"
+#include "adapters/agent/health/disk_probe.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"

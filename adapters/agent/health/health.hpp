@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "adapters/agent/agent.hpp"
-#include "adapters/agent/crash_loop.hpp"
+#include "adapters/agent/health/crash_loop.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/prober.hpp"
 #include "adapters/base/loop.hpp"

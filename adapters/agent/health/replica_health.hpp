@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "adapters/agent/certificates.hpp"
-#include "adapters/agent/health.hpp"
+#include "adapters/agent/health/health.hpp"
 #include "adapters/agent/prober.hpp"
 #include "core/model/observation.hpp"
 
