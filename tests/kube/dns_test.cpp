@@ -82,7 +82,7 @@ TEST_F(Dns, ThatAnswersNothingCostsNoMemberItsPlace) {
     EXPECT_EQ(cluster().status(0)["view"]["members"][1]["resolves"], false);
     cluster().await("the next step of a replica that finds no quorum", [&] {
         const Json parked = cluster().status(1)["view"]["parked"];
-        return parked.is_object() && parked["next_step"].get<std::string>().starts_with(
+        return parked.is_object() && parked["step"].get<std::string>().starts_with(
                                          "fix DNS first: replica 1 cannot resolve q-0, q-2");
     });
     lab({"dns-resume"});

@@ -57,7 +57,7 @@ TEST_F(Rollouts, AMinorOfEtcdThatSkipsOneIsRefusedInWordsAndTakenBack) {
         if (status.is_object()) parked = status.value("/view/parked"_json_pointer, Json());
         return parked.is_object();
     });
-    EXPECT_NE(parked.value("next_step", "").find("3.6"), std::string::npos) << parked.dump();
+    EXPECT_NE(parked.value("step", "").find("3.6"), std::string::npos) << parked.dump();
     expect_writes_go_on();
     EXPECT_TRUE(runs(1, before)) << "a pod that is not ready holds the rollout";
     cluster().upgrade({tagged(before)});
