@@ -20,6 +20,14 @@ struct LongKilledOperations : Lifecycle {
                 cluster().client(0)->put("key", value, seconds(10)));
         });
     }
+    std::optional<std::string> get(int ordinal) {
+        etcd::Answer<std::optional<std::string>> answer;
+        cluster().await("a read", [&] {
+            answer = cluster().client(ordinal)->get("key", seconds(10));
+            return answer.index() == 0;
+        });
+        return std::get<0>(answer);
+    }
     std::string trusted_authorities() {
         return cluster().must_kubectl({"get", "secret", "q-etcd-certs", "--output",
                                        "go-template={{index .data \"ca.crt\" | base64decode}}"});
@@ -47,7 +55,7 @@ TEST_F(LongKilledOperations, ARestoreEndsByItself) {
         kills.disturb_command({"restore", "apply", store.path(), "--token", plan.at("token")});
         EXPECT_EQ(cluster().record().epoch.value, epoch.value + 1);
         for (const int i : {0, 1, 2}) {
-            EXPECT_EQ(cluster().etcdctl(i, {"get", "--print-value-only", "key"}), "then\n") << i;
+            EXPECT_EQ(get(i), "then") << i;
             // Twenty copies of each log would take 8 GB.
             for (const std::string& name : cluster().set_aside(i))
                 std::filesystem::remove_all(cluster().volume(i) / "set-aside" / name);

@@ -15,6 +15,7 @@ using namespace std::chrono_literals;
 using SteadyClock = std::chrono::steady_clock;
 
 constexpr int kills_wanted = 20;
+constexpr std::chrono::duration<double> first_guess = 10s;  // of the length of a round
 
 // False: `stop` was requested before the time had passed.
 bool pause_unless(const std::stop_token& stop, std::chrono::duration<double> time) {
@@ -48,12 +49,13 @@ OperationId RandomKills::last_operation() const {
 
 // Early moments are more likely, because most steps are there; later, learners catch up.
 RandomKills::Seconds RandomKills::random_moment() {
-    return shortest_round_.value_or(10s) * std::pow(random_part(), 1.5);
+    return shortest_round_.value_or(first_guess) * std::pow(random_part(), 1.5);
 }
 
 void RandomKills::disturb(const std::function<bool()>& has_ended, Process command) {
     // Replica 0 is the seed of a restore and runs a migration, so it dies in every other round.
     const int victim = agents_killed_ % 2 == 0 ? 0 : 1 + agents_killed_ / 2 % 2;
+    const int killed_before = agents_killed_;
     const auto began = SteadyClock::now();
     const auto kill_agent = [&, moment = random_moment()](const std::stop_token& stop) {
         for (Seconds pause = moment; pause_unless(stop, pause); pause = 100ms) {
@@ -77,7 +79,10 @@ void RandomKills::disturb(const std::function<bool()>& has_ended, Process comman
     }
     const Seconds took = SteadyClock::now() - began;
     std::cout << "the round took " << took.count() << " s" << std::endl;
-    shortest_round_ = std::min(took, shortest_round_.value_or(took));
+    // A round that ended before its kill may have been seen only in part.
+    shortest_round_ = agents_killed_ > killed_before
+                          ? std::min(took, shortest_round_.value_or(took))
+                          : shortest_round_.value_or(first_guess) * 0.8;
     cluster_.await_steady(3);  // the agent may have died in the last moment
 }
 
@@ -85,7 +90,7 @@ void RandomKills::disturb_operation_after(OperationId former, Process command) {
     const auto began = SteadyClock::now();
     ASSERT_TRUE(eventually([&] { return last_operation() != former; }, 100ms))
         << "no operation has begun: " << text_of(dir_ / "command.log");
-    if (command.pid() != 0) time_to_request_ = SteadyClock::now() - began;
+    time_to_request_ = SteadyClock::now() - began;
     disturb([&] { return has_ended(*cluster_.record().operation); }, std::move(command));
     const Operation operation = *cluster_.record().operation;
     EXPECT_EQ(operation.stage, OperationStage::done) << operation.failure;
@@ -94,10 +99,15 @@ void RandomKills::disturb_operation_after(OperationId former, Process command) {
 void RandomKills::disturb_command(const Words& words) {
     const OperationId former = last_operation();
     const auto start = [&] { return Process(cluster_.plugin(words), dir_ / "command.log"); };
-    Process first = start();
-    std::this_thread::sleep_for(time_to_request_ * random_part());
-    first.kill();
-    disturb_operation_after(former, last_operation() == former ? start() : Process());
+    Process command = start();
+    const auto moment = SteadyClock::now() + time_to_request_ * random_part();
+    const auto is_requested = [&] { return last_operation() != former; };
+    eventually([&] { return SteadyClock::now() >= moment || is_requested(); }, 100ms);
+    if (!is_requested()) {
+        command.kill();
+        command = start();
+    }
+    disturb_operation_after(former, std::move(command));
 }
 
 }  // namespace quorate::kube_e2e

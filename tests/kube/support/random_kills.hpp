@@ -26,8 +26,8 @@ class RandomKills {
     void disturb(const std::function<bool()>& has_ended) { disturb(has_ended, Process()); }
     // For the operation that follows `former` in the record. Expects it to end as done.
     void disturb_operation_after(OperationId former, Process command = {});
-    // For the operation that `kubectl quorate WORDS` requests. The command is killed once before it
-    // can know of an answer, repeated if its request was lost, and killed again.
+    // For the operation that `kubectl quorate WORDS` requests. The command is usually killed once
+    // before its request is in the record, and is then repeated.
     void disturb_command(const Words& words);
 
     // The operation that is in the record; 0: there is none.
