@@ -63,7 +63,7 @@ class RealMigration final : public MigrationPorts {
         if (entries.size() >= entries_kept) return;
         const bool is_new = entries.empty() || entries.back().record.rules != record.rules;
         entries.push_back({record, clock::wall(), std::exchange(detail_, {})});
-        // For those who watch; but no client should wait for it.
+        // For the commands that watch; but no client should wait for it.
         if (is_new && !may_be_closed(state_)) static_cast<void>(files_.write_state(state_));
     }
 

@@ -29,7 +29,7 @@ struct Ca {
     std::string former = {};
     std::uint64_t revision = 0;  // grows with each step
     // PEM, of the one that signed before, as long as it is trusted: agents that have not taken this
-    // step yet sign the cluster record with it (local/seal.hpp).
+    // step yet sign the cluster record with it (adapters/machine/seal.hpp).
     std::string former_key = {};
     bool operator==(const Ca&) const = default;
 };

@@ -8,6 +8,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/migration/client_switch.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/repeater.hpp"
 #include "adapters/migration/run.hpp"
@@ -17,7 +18,6 @@
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/machine.hpp"
@@ -155,7 +155,7 @@ class RunningCluster final : public migration::MigrationTarget {
     // Fails if --then has failed or was killed, and no client has switched. In any doubt the switch
     // counts, because two stores that accept writes would split the data.
     Result<Ended> await_switch() {
-        const FolderChanges changes(files_.folder());
+        const migration::FolderChanges changes(files_.folder());
         for (; switch_.is_unfinished() && switch_.is_running(); changes.await(milliseconds(200)))
             if (request_.aborts || stop_requested()) return Ended{};
         if (!switch_.is_unfinished() || !stays_unused() || !switch_.mark_as_failed())
@@ -169,7 +169,7 @@ class RunningCluster final : public migration::MigrationTarget {
     // True: the leader confirms that no client has written, also after `first_write_within`.
     bool stays_unused() {
         const auto leader = await_leader();
-        const FolderChanges changes(files_.folder());
+        const migration::FolderChanges changes(files_.folder());
         const Instant deadline = clock::since_boot() + first_write_within;
         for (; leader && !stop_requested(); changes.await(milliseconds(500))) {
             const bool is_last = clock::since_boot() >= deadline;
@@ -280,7 +280,7 @@ class RunningCluster final : public migration::MigrationTarget {
     const migration::MigrationRequest& request_;
     migration::MigrationState& state_;
     const migration::MigrationFiles files_{layout_.cluster()};
-    const ClientSwitch switch_{files_.folder()};
+    const migration::ClientSwitch switch_{files_.folder()};
     MachineRemote cluster_{layout_};
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;

@@ -3,11 +3,11 @@
 #include <iostream>
 
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/migration/client_switch.hpp"
 #include "adapters/status/json_codec.hpp"
 #include "core/explain.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/switch.hpp"
 
 namespace quorate::agent {
 
@@ -58,7 +58,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     const auto request = files.read_request().value_or(std::nullopt);
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state) return std::nullopt;
-    const ClientSwitch clients(files.folder());
+    const migration::ClientSwitch clients(files.folder());
     const std::string then = request ? request->then : state->then;
     const std::string apply = "quorate migrate apply --token " + state->token + in_dir(layout);
     MigrationReport report{state->source.place,

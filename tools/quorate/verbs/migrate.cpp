@@ -6,15 +6,16 @@
 
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/migration/client_switch.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/umask.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/on_machine.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/migration/switch.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/local.hpp"
@@ -108,7 +109,7 @@ class MigrationCommand {
     Exit watch(OperationId id) {
         const LastWords words("stopped watching; the cluster goes on: see quorate migrate status" +
                               in_dir(layout_));
-        const FolderChanges changes(files_.folder());
+        const migration::FolderChanges changes(files_.folder());
         Result<bool> switched = false;
         for (;; changes.await(seconds(1))) {
             // In this order, because the result is saved before the request is deleted.
@@ -143,7 +144,7 @@ class MigrationCommand {
 
     Result<bool> take_offer() {
         std::cout << "running: " << arguments_.then << std::endl;
-        const auto taken = clients_.take_offer(arguments_.then);
+        const auto taken = clients_.take_offer(arguments_.then, use_private_umask());
         if (!taken) warn(text_of(taken.error()));
         has_switched_ = !taken || *taken;
         return taken;
@@ -203,7 +204,7 @@ class MigrationCommand {
     const MigrateArguments& arguments_;
     const machine::Layout layout_ = home_at(arguments_.dir);
     const migration::MigrationFiles files_{layout_.cluster()};
-    const ClientSwitch clients_{files_.folder()};
+    const migration::ClientSwitch clients_{files_.folder()};
     std::optional<machine::FileLock> attendance_;  // only with --then
     bool has_switched_ = false;
     std::size_t printed_entries_ = 0;

@@ -10,6 +10,8 @@
 //     migration-switch.running   held while --then runs, also by that shell
 #pragma once
 
+#include <sys/types.h>
+
 #include <filesystem>
 #include <string>
 
@@ -18,7 +20,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "core/base/instant.hpp"
 
-namespace quorate::cli {
+namespace quorate::migration {
 
 // Waits until a file of a folder is created, renamed or deleted.
 class FolderChanges {
@@ -57,7 +59,8 @@ class ClientSwitch {
     Result<machine::FileLock> attend() const;
     // Takes the offer and runs this shell command, which goes on if this process is killed. False:
     // the offer was withdrawn first. Fails if the command does. The caller must attend.
-    Result<bool> take_offer(const std::string& command) const;
+    // `umask`: the mask of file modes that the command runs with.
+    Result<bool> take_offer(const std::string& command, mode_t umask) const;
 
   private:
     std::filesystem::path file(const char* suffix) const {
@@ -67,4 +70,4 @@ class ClientSwitch {
     std::filesystem::path folder_;
 };
 
-}  // namespace quorate::cli
+}  // namespace quorate::migration

@@ -1,4 +1,4 @@
-#include "tools/quorate/migration/switch.hpp"
+#include "adapters/migration/client_switch.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -13,10 +13,9 @@
 
 #include "adapters/base/spawn.hpp"
 #include "adapters/clock/clock.hpp"
-#include "tools/cli/umask.hpp"
-#include "tools/quorate/home.hpp"
+#include "adapters/machine/home.hpp"
 
-namespace quorate::cli {
+namespace quorate::migration {
 
 // Without inotify, await() only takes longer.
 FolderChanges::FolderChanges(const std::filesystem::path& folder)
@@ -32,8 +31,8 @@ void FolderChanges::await(Span patience) const {
         continue;
 }
 
-bool ClientSwitch::is_attended() const { return is_held(file("lock")); }
-bool ClientSwitch::is_running() const { return is_held(file("running")); }
+bool ClientSwitch::is_attended() const { return machine::is_held(file("lock")); }
+bool ClientSwitch::is_running() const { return machine::is_held(file("running")); }
 
 Result<void> ClientSwitch::forget() const {
     for (const char* suffix : {"offered", "begun", "finished", "failed"})
@@ -80,14 +79,14 @@ Result<machine::FileLock> ClientSwitch::attend() const {
     return refused("another `migrate apply` is waiting to run its --then, or is running it", "");
 }
 
-Result<bool> ClientSwitch::take_offer(const std::string& command) const {
+Result<bool> ClientSwitch::take_offer(const std::string& command, mode_t umask) const {
     const auto running = QUORATE_TRY(machine::FileLock::wait(file("running")));
     constexpr int not_taken = 2;
     // A terminal that is closed must not end it halfway. What the command starts must not inherit
     // the lock, and may write files that a service reads as another user.
     std::ostringstream script;
     script << "trap '' HUP INT; mv \"$1\" \"$2\" 2>/dev/null || exit " << not_taken
-           << "; sync \"${2%/*}\"; umask " << std::oct << use_private_umask()
+           << "; sync \"${2%/*}\"; umask " << std::oct << umask
            << "; /bin/sh -c \"$4\" 9<&- || exit 1; mv \"$2\" \"$3\"; exit 0";
     const auto shell = spawn({.command = {"/bin/sh", "-c", script.str(), "sh", file("offered"),
                                           file("begun"), file("finished"), command},
@@ -101,4 +100,4 @@ Result<bool> ClientSwitch::take_offer(const std::string& command) const {
     return refused("this command failed: " + command, "--then");
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::migration
