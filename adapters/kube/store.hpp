@@ -4,7 +4,7 @@
 // continues with them.
 //
 //     statefulsets NAME             spec.replicas, spec.podManagementPolicy
-//     configmaps   NAME-record      data."record.json", signed (local/seal.hpp)
+//     configmaps   NAME-record      data."record.json", signed (adapters/machine/seal.hpp)
 //     leases       NAME-authority   holderIdentity is the pod, leaseTransitions the fence
 #pragma once
 
