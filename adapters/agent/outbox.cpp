@@ -480,14 +480,15 @@ void Outbox::stop_etcd(const Command& command, const StopEtcd& stop) {
     ended({command.id, Done{}, Nothing{}});
 }
 
-// A member that a scale-down removes fails the requests that it has at that moment. etcd 3.4 cannot
-// be drained: it stops voting as soon as it closes its client port (docs/etcd-facts.md#stop).
+// A member that a scale-down removes fails the requests that it has at that moment. One that stops
+// voting as soon as it closes its client port is not drained, because the removal may need its
+// vote.
 std::optional<Ordinal> Outbox::replica_to_drain(const RemoveMember& remove) const {
     const std::optional<Desired> desired = hooks_.desired();
     for (const auto& [ordinal, status] : prober_.latest())
         if (status.member_id == remove.member_id && status.serves && desired &&
             ordinal >= desired->replicas && Ordinal{ordinal} != remove.via &&
-            status.version >= Version{3, 5, 0})
+            stops_gracefully(status.version, config_.extra_arguments))
             return Ordinal{ordinal};
     return std::nullopt;
 }

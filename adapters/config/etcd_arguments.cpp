@@ -70,6 +70,12 @@ std::optional<std::int64_t> named_quota(const std::vector<std::string>& argument
     return value ? whole_number(*value) : std::nullopt;
 }
 
+bool stops_gracefully(Version version, const std::vector<std::string>& arguments) {
+    // Go's flags read each of "false", "False", "FALSE", "f", "F" and "0" as false.
+    const std::string gateway = value_of("enable-grpc-gateway", arguments).value_or("true");
+    return version >= Version{3, 5, 18} && gateway.find_first_of("fF0") != 0;
+}
+
 Settings settings_of(const AgentConfig& config) {
     Settings settings;
     settings.self = config.self;

@@ -20,6 +20,10 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
 // it is not given, or not a number.
 std::optional<std::int64_t> named_quota(const std::vector<std::string>& arguments);
 
+// After SIGTERM this etcd keeps serving the requests that it has, and keeps voting meanwhile
+// (docs/etcd-facts.md#stop).
+bool stops_gracefully(Version version, const std::vector<std::string>& arguments);
+
 // Refused when Quorate manages one of the flags, or when the quota is not a number of bytes. The
 // message names the flag.
 Result<void> check_extra_arguments(const std::vector<std::string>& extra);
