@@ -26,6 +26,10 @@ var cutByStop = regexp.MustCompile(
 
 func (p Period) contains(moment time.Duration) bool { return p.from <= moment && moment <= p.to }
 
+// An outage also ends with a new leader, so a change that takes longer than this excuses nothing.
+// A handover takes milliseconds; the rest is room for a slow machine.
+const handoverMax = 5 * time.Second
+
 // leaderChange is the time within which a new term must have begun.
 type leaderChange struct{ from, to time.Duration }
 
@@ -68,7 +72,7 @@ func checkAvailability(h *History, period Period, v Verdict) string {
 		}
 		failed++
 		wasInFlight := func(c leaderChange) bool {
-			return request.Call <= c.to && c.from <= request.Return
+			return c.to-c.from <= handoverMax && request.Call <= c.to && c.from <= request.Return
 		}
 		excused := slices.ContainsFunc(changes, wasInFlight) ||
 			period.etcdCutsRequests && cutByStop.MatchString(request.Error)
