@@ -67,6 +67,17 @@ bool replica_is_not_coming_back(const State& state) {
            (!facts.halted_because.empty() || !facts.record || !facts.desired ||
             !facts.desired->includes(facts.settings.self));
 }
+// A member that is only slow misses probes, but still votes. So it must be silent for longer while
+// another replica restarts, or while the quorum that serves may include it.
+Span silence_until_down(const State& state) {
+    const Facts& facts = state.facts;
+    const Policy& policy = facts.settings.policy;
+    const bool another_restarts = facts.record && facts.record->turn && lacks_turn(state);
+    const bool may_be_needed =
+        another_restarts || (another_served(facts) && !quorum_can_spare_own_member(state));
+    return may_be_needed ? std::max(policy.stability_window, policy.quorum_lost_after)
+                         : policy.stability_window;
+}
 // A member that fails one probe may be in an election, as all others are then. So it counts as down
 // only when it stays silent. Without a quorum, a rollout restarts a running etcd only when a person
 // has named its replica: otherwise every member would be restarted at once.
@@ -76,8 +87,7 @@ bool own_member_is_down(const State& state) {
     const ProbeFact* own = facts.probes.find(facts.settings.self);
     if (own == nullptr || own->status.serves) return false;
     if (own->status.learner) return stop_is_deferred(state);
-    if (state.now <
-        std::max(own->quiet_since, facts.slept_at) + facts.settings.policy.stability_window)
+    if (state.now < std::max(own->quiet_since, facts.slept_at) + silence_until_down(state))
         return false;
     if (stop_is_deferred(state) || another_served(facts)) return true;
     const Rollout* rollout = running_rollout(facts);
