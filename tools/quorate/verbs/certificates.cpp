@@ -62,7 +62,7 @@ Exit print_certificates(const Remote& target, const CertificateFolder& folder,
     return Exit::ok;
 }
 
-Exit print_certificates(const Remote& target, const std::vector<Reply<CertificateFolder>>& replies,
+Exit print_certificates(const Remote&, const std::vector<Reply<CertificateFolder>>& replies,
                         const OutputFormat& format) {
     Json all = Json::array();
     CertificateRows rows = rows_of_folder({});

@@ -14,7 +14,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span margin = seconds(30);  // on top of the agents' grace period
-constexpr Span quiet_for = seconds(5);
+constexpr Span usual_stop_time = seconds(5);
 
 Span patience_of(const machine::Layout& layout) {
     const auto setup = machine::read_setup(layout.setup());
@@ -57,7 +57,7 @@ Exit down(const std::string& dir) {
             return fail(Exit::failed, layout.up_lock().string() +
                                           ": quorate up cannot be stopped; does it belong to "
                                           "another user?");
-        if (!gone_in_time(layout, *pid, quiet_for)) print_what_remains(layout);
+        if (!gone_in_time(layout, *pid, usual_stop_time)) print_what_remains(layout);
         if (!gone_in_time(layout, *pid, patience_of(layout)))
             return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
                                              ") has not exited; see " + layout.up_log().string());
