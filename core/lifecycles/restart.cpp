@@ -67,14 +67,13 @@ bool replica_is_not_coming_back(const State& state) {
            (!facts.halted_because.empty() || !facts.record || !facts.desired ||
             !facts.desired->includes(facts.settings.self));
 }
-// A member that is only slow misses probes, but still votes. So it must be silent for longer while
-// another replica restarts, or while the quorum that serves may include it.
+// A member that is only slow misses probes, but still votes, and several may be slow at once. So it
+// must be silent for longer while a restart out of turn could cost the quorum.
 Span silence_until_down(const State& state) {
     const Facts& facts = state.facts;
     const Policy& policy = facts.settings.policy;
-    const bool another_restarts = facts.record && facts.record->turn && lacks_turn(state);
-    const bool may_be_needed =
-        another_restarts || (another_served(facts) && !quorum_can_spare_own_member(state));
+    const bool turn_is_taken = facts.record && facts.record->turn;
+    const bool may_be_needed = lacks_turn(state) && (turn_is_taken || another_served(facts));
     return may_be_needed ? std::max(policy.stability_window, policy.quorum_lost_after)
                          : policy.stability_window;
 }

@@ -410,18 +410,10 @@ TEST(Restart, DoesNotWaitInAClusterThatIsPaused) {
     }
 }
 TEST(Restart, OfAMemberThatStaysDownNeedsNoTurn) {
-    EXPECT_EQ("none", moved(turn_restart(without(rolling(0), 0))));
-    EXPECT_EQ("Y07 -> ending", moved(turn_restart(without(rolling(0), 0, seconds(5)))));
+    EXPECT_EQ("Y07 -> ending", moved(turn_restart(without(rolling(0), 0, seconds(30)))));
 }
-TEST(Restart, OfASilentMemberWaitsLongerWhileAnotherHasTheTurn) {
-    for (const auto& [silence, rule] : {std::pair(29, "none"), {30, "Y07 -> ending"}}) {
-        State state = without(rolling(0), 0, seconds(silence));
-        state.facts.record->turn = Ordinal{2};
-        EXPECT_EQ(rule, moved(turn_restart(state)));
-    }
-}
-TEST(Restart, OfASilentMemberWaitsLongerWhileTheQuorumMayIncludeIt) {
-    EXPECT_EQ("none", moved(turn_restart(without(without(rolling(0), 0, seconds(5)), 2))));
+TEST(Restart, OfAMemberThatMayOnlyBeSlowWaits) {
+    EXPECT_EQ("none", moved(turn_restart(without(rolling(0), 0, seconds(29)))));
 }
 TEST(Restart, IsNotTakenByEveryMemberWhenQuorumIsLost) {
     State state = without(rolling(0), 0, seconds(5));
