@@ -7,6 +7,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/restores.hpp"
 
