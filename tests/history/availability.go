@@ -18,6 +18,7 @@ type Period struct {
 	from, to         time.Duration
 	mustGoUnnoticed  bool
 	etcdCutsRequests bool // when it stops; etcd 3.4 does (docs/etcd-facts.md#stop)
+	faultsFollow     bool // they may hit a request that is still open at the end
 }
 
 // The errors of a request that a member had when it stopped.
@@ -75,6 +76,7 @@ func checkAvailability(h *History, period Period, v Verdict) string {
 			return c.to-c.from <= handoverMax && request.Call <= c.to && c.from <= request.Return
 		}
 		excused := slices.ContainsFunc(changes, wasInFlight) ||
+			period.faultsFollow && request.Return > period.to ||
 			period.etcdCutsRequests && cutByStop.MatchString(request.Error)
 		if period.mustGoUnnoticed && !excused {
 			v.add(plannedWorkIsFree, "%s: a %s from %v to %v failed: %s",

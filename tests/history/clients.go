@@ -21,6 +21,8 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // A little more than etcd's own limit of 7 s, so that its error is recorded instead of ours.
@@ -49,7 +51,21 @@ func (c *Cluster) connect(endpoints ...string) *etcd.Client {
 		BaseDelay: 300 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 2 * time.Second}}
 	return must(etcd.New(etcd.Config{Endpoints: endpoints, TLS: secure, Logger: zap.NewNop(),
 		DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: 5 * time.Second,
-		DialOptions: []grpc.DialOption{grpc.WithConnectParams(reconnect)}}))
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(reconnect),
+			grpc.WithChainUnaryInterceptor(failWriteThatTimedOut)}}))
+}
+
+// etcd's client repeats any request that the server ends with DeadlineExceeded. The server does that
+// to a write that has waited for a leader, also if raft took it in that very moment. The write would
+// then happen twice, so the client gets an error that it does not repeat.
+func failWriteThatTimedOut(ctx context.Context, method string, request, answer any,
+	connection *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	err := invoke(ctx, method, request, answer, connection, options...)
+	writes := method == "/etcdserverpb.KV/Put" || method == "/etcdserverpb.KV/Txn"
+	if writes && ctx.Err() == nil && status.Code(err) == codes.DeadlineExceeded {
+		return status.Error(codes.Aborted, err.Error())
+	}
+	return err
 }
 
 // followEndpoints keeps the endpoints of a client equal to those in client.env.

@@ -135,6 +135,8 @@ func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, st
 			etcdCutsRequests: step.stopsMembers(r.size) && r.runsEtcd("3.4")}
 		steady = r.playStep(step, rand.New(rand.NewSource(random.Int63())))
 		period.to = r.history.now()
+		period.faultsFollow = i+1 < len(steps) && !steps[i+1].mustGoUnnoticed(r.size) ||
+			slices.ContainsFunc(steps[i+1:min(len(steps), i+3)], rollsBack)
 		periods = append(periods, period)
 		if !steady {
 			return periods, false
