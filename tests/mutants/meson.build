@@ -47,9 +47,10 @@ endforeach
 # Facts and rules are compiled together, so the copies replace all of them, even those that no mutant changes.
 core_mutated = static_library('core_mutated', core_copies,
   '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
-  '../../core/rules/recovery_table.cpp', '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
+  '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
   '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp', '../../core/rules/operations.cpp',
   '../../core/rules/adoption.cpp',
+  '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: together, cpp_args: ['-fno-exceptions', together_args],
   build_by_default: false)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
