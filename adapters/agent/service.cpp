@@ -248,7 +248,9 @@ void Service::publish(const State& state, StatusExtras extras) {
     const std::lock_guard guard(shared_->mutex);
     if (epoch_in(state) != epoch_in(shared_->state)) shared_->size_reached.reset();
     shared_->state = state;
-    if (has_desired_size(state.facts)) shared_->size_reached = state.facts.desired->replicas;
+    // The last promotion is still checked while the member already votes; that is no repair.
+    if (has_desired_size(state.facts) && state.cluster.phase != ClusterPhase::growing)
+        shared_->size_reached = state.facts.desired->size();
     shared_->extras = std::move(extras);
     shared_->published_at = clock::since_boot();
     shared_->published.notify_all();

@@ -72,7 +72,8 @@ TEST(Merge, AReplicaWithAnEtcdThatDoesNotStayUpIsNamedWithTheReason) {
 
 TEST(Merge, ACertificateThatHasExpiredIsSaidAndTheClusterIsNotSteady) {
     auto answers = test::healthy_agents(3);
-    answers[1].self.agent->certificate = "certificate peer.crt expired 2026-11-21T07:46:57Z";
+    answers[1].self.agent->certificate =
+        NextStep{"certificate peer.crt expired 2026-11-21T07:46:57Z"};
     answers[1].self.ready = false;
     const ClusterStatus status = merge(desired(3), answers);
     EXPECT_EQ(status.phase, Phase::degraded);
