@@ -212,7 +212,7 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
     ASSERT_TRUE(ensure_ca(*client, names, home / "pki"));
     const auto authority = [&] {
         const auto answer = client->get(ca_secret_of(names), Read::quorum, patience);
-        return authority_in(answer->body, "the Secret").value();
+        return ca_in(answer->body, "the Secret").value();
     };
     const auto old = pki::fingerprints_in(authority().certificates);
     const Ran prepared = quorate({"certificates", "rotate", "one", "--authority"});

@@ -97,7 +97,7 @@ TEST(ForeignObjects, OfUnexpectedTypesAreRefusedInWords) {
           R"({"spec": {"replicas": -1}, "data": "text"})"}) {
         const Json object = Json::parse(text);
         EXPECT_FALSE(record_in(object, names)) << text;
-        EXPECT_FALSE(authority_in(object, "the Secret")) << text;
+        EXPECT_FALSE(ca_in(object, "the Secret")) << text;
         const auto desired = desired_in(object, names);
         EXPECT_TRUE(!desired || desired->replicas == 1) << text << ": Kubernetes' own default";
     }
