@@ -249,7 +249,7 @@ TEST_P(Peer, AStrangerOfAnotherAuthorityIsRefused) {
     serve();
     EXPECT_FALSE(is_answered(held(files("agent-1", "other"))));
     ASSERT_TRUE(is_doubted());
-    EXPECT_EQ(doubts.front(), Doubt::other_authority);
+    EXPECT_EQ(doubts.front(), Doubt::other_ca);
     expect_words(said, {"agent-1.quorate", "not signed by this cluster's CA", "same CA"});
     expect_untouched();
     EXPECT_TRUE(client(files("agent-1")).exchange(report(1), patience))
@@ -448,7 +448,7 @@ TEST_P(Peer, AllCertificatesAreRenewedWithoutARestart) {
     const Files before = files("agent-2", "before");
     EXPECT_FALSE(is_answered(held(before)));
     ASSERT_TRUE(is_doubted());
-    EXPECT_EQ(doubts.front(), Doubt::other_authority) << "the old ones are a stranger's now";
+    EXPECT_EQ(doubts.front(), Doubt::other_ca) << "the old ones are a stranger's now";
 }
 
 TEST_P(Peer, AnAuthorityIsReplacedWithoutAGapWhileBothAreTrusted) {
