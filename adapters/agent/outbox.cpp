@@ -210,8 +210,8 @@ struct Outbox::Execute {
     void operator()(const StartEtcd& body) const { box.start_etcd(command, body); }
     void operator()(const StopEtcd& body) const { box.stop_etcd(command, body); }
     void operator()(const RebuildEtcd& body) const {
-        box.on_worker(command, [&config = box.config_, body, wait = deadline](CommandId id) {
-            const Span each{wait.us / 3};
+        // The core waits 30 deadlines: a third for each of the start, the snapshot and the restore.
+        box.on_worker(command, [&config = box.config_, body, each = deadline * 10](CommandId id) {
             return ended_with(id, rebuild_etcd(config, body, each), Refusal::not_possible,
                               Nothing{});
         });
