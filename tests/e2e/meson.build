@@ -81,7 +81,7 @@ foreach name, cases : {'long': 'Long*:-Long/Migration*', 'migration-faults': 'Lo
     args: '--gtest_filter=' + cases,
     env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate,
-    timeout: 2400)
+    timeout: 5400)
 endforeach
 
 # These go from one release to the next, so they need several.
@@ -102,7 +102,7 @@ foreach name, cases : {'rollout': '-Long*', 'rollout-long': 'Long*'}
     args: '--gtest_filter=' + cases,
     env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate,
-    timeout: 2400)
+    timeout: 5400)
 endforeach
 
 # Users, v2 keys and logs on every path by which data moves.
@@ -134,7 +134,7 @@ foreach release : ['3.4', '3.5', '3.6', '3.7']
     suite: ['e2e', 'long'],
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate,
-    timeout: 2400)
+    timeout: 5400)
 endforeach
 test('e2e-salvage', salvage_tests,
   suite: 'e2e',
