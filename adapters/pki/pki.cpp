@@ -97,8 +97,8 @@ Result<Signer> signer_in(const fs::path& dir, Instant now) {
     auto identity = QUORATE_TRY(identity_of(dir, "ca"));
     if (end_of(identity.certificate.get()) <= now)
         return refused(
-            "the certificate authority has expired; replace it with the options --authority "
-            "--finish of `certificates rotate`",
+            "the certificate authority has expired; replace it: quorate certificates rotate "
+            "--authority --finish (in Kubernetes, put kubectl in front)",
             crt_of(dir, "ca"));
     auto ca = QUORATE_TRY(read_ca(dir));
     Signer signer;
