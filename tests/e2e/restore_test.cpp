@@ -304,7 +304,7 @@ class LongBeginning : public Restore {
         std::mt19937 random{test::seed()};
         std::chrono::duration<double> whole{};  // of the first round, which is not disturbed
         for (int round = 0; round <= 20 && !HasFailure(); ++round) {
-            Process up = begin_again();
+            begin_again();
             const auto began = std::chrono::steady_clock::now();
             // Most steps are at the beginning; the rest of the time, learners join.
             const double part = std::uniform_real_distribution<>(0, 1)(random);
@@ -313,30 +313,30 @@ class LongBeginning : public Restore {
             SCOPED_TRACE(testing::Message()
                          << "after " << moment.count() << " s, replica " << replica);
             std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
-            if (round > 0) disturb(up, replica);
+            if (round > 0) disturb(up_, replica);
             cluster().await_steady(3);
             if (round == 0) whole = std::chrono::steady_clock::now() - began;
             expect_restored();
             change_objects();
-            cluster().stop_all();
         }
     }
 
   private:
-    // Returns `up` once it has noted that this cluster must not begin empty.
-    Process begin_again() {
+    // Returns once `up` has noted that this cluster must not begin empty.
+    void begin_again() {
         const machine::Layout& layout = cluster().layout();
-        cluster().kill_everything();
+        cluster().stop_all();
         for (const int replica : {0, 1, 2})
             fs::remove_all(cluster().volume(replica));
-        Process up({quorate_binary(), "up", "--dir", layout.root(), "--from", store},
-                   dir / "up.log");
+        up_ = Process({quorate_binary(), "up", "--dir", layout.root(), "--from", store},
+                      dir / "up.log");
         const auto has_begun = [&] {
             return fs::exists(layout.cluster() / "beginning") || fs::exists(cluster().volume(0));
         };
         EXPECT_TRUE(eventually(has_begun, std::chrono::milliseconds(2))) << text_of(dir / "up.log");
-        return up;
     }
+
+    Process up_;  // keeps the last cluster running for the checks at the end
 };
 
 // `up` is also what runs the agents, so it must be started again.
