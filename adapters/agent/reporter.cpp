@@ -8,12 +8,23 @@
 #include "adapters/status/pages.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/explain.hpp"
+#include "core/facts/evidence.hpp"
 #include "core/rules/readiness.hpp"
 
 namespace quorate::agent {
 namespace {
 
 constexpr Span jump_worth_logging = seconds(10);
+
+// The own list may still be that of a former epoch, so the record must agree.
+bool has_desired_size(const Facts& facts) {
+    if (!facts.desired || !facts.own_list || !facts.record) return false;
+    std::size_t recorded = 0;
+    for (const auto& [ordinal, entry] : facts.record->replicas)
+        if (entry.member_id != MemberId{}) ++recorded;
+    const std::size_t voters = voters_of(*facts.own_list).size();
+    return voters == facts.desired->size() && recorded >= voters;
+}
 
 }  // namespace
 
@@ -74,6 +85,7 @@ void Reporter::peer_reported(Ordinal peer) {
 StatusExtras Reporter::extras() const {
     StatusExtras all = hooks_.extras();
     all.authority = place_.store()->holder();
+    all.size_reached = size_reached_;
     return all;
 }
 
@@ -83,6 +95,11 @@ void Reporter::publish() {
     const bool expects_peers =
         config_.policy.peers_wait != Span{} && desired && desired->replicas > 1;
     if (!expects_peers) peer_reported_at_ = clock::since_boot();
+    const Epoch epoch = state.facts.record ? state.facts.record->epoch : Epoch{};
+    if (std::exchange(epoch_, epoch) != epoch) size_reached_.reset();
+    // The last promotion is still checked while the member already votes; that is no repair.
+    if (has_desired_size(state.facts) && state.cluster.phase != ClusterPhase::growing)
+        size_reached_ = desired->size();
     StatusExtras now = extras();
     if (const auto conditions = place_.conditions())
         conditions->are(

@@ -55,7 +55,9 @@ class Reporter {
     metrics::Metrics metrics_;
     Announcer announcer_;
     clock::JumpWatch jumps_;
-    std::string last_step_;  // step_in()
+    std::string last_step_;                      // step_in()
+    Epoch epoch_;                                // of the last state that was published
+    std::optional<std::uint32_t> size_reached_;  // StatusExtras::size_reached
     // Since boot: when another agent last reported, or when no report was expected.
     Instant peer_reported_at_ = clock::since_boot();
     std::unique_ptr<http::Server> pages_;

@@ -37,20 +37,6 @@ std::string blocked_by(const AgentConfig& config) {
     return tool.error().where + ": " + tool.error().what;
 }
 
-// The own list may still be that of a former epoch, so the record must agree.
-bool has_desired_size(const Facts& facts) {
-    if (!facts.desired || !facts.own_list || !facts.record) return false;
-    std::size_t recorded = 0;
-    for (const auto& [ordinal, entry] : facts.record->replicas)
-        if (entry.member_id != MemberId{}) ++recorded;
-    const std::size_t voters = voters_of(*facts.own_list).size();
-    return voters == facts.desired->size() && recorded >= voters;
-}
-
-Epoch epoch_in(const State& state) {
-    return state.facts.record ? state.facts.record->epoch : Epoch{};
-}
-
 }  // namespace
 
 struct Service::Shared {
@@ -64,7 +50,6 @@ struct Service::Shared {
     std::condition_variable published;
     bool is_ending = false;
     std::mutex asking;  // the core keeps only the last request, so they take turns
-    std::optional<std::uint32_t> size_reached;  // StatusExtras::size_reached
     DiskProbe disk;
     std::unique_ptr<api::Server> server;
 
@@ -72,7 +57,6 @@ struct Service::Shared {
         const auto stalled = disk.stalled_for(config.paths.volume / "etcd" / "member" / "wal");
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
-        now.size_reached = size_reached;
         now.quota = quota_in_force(config.extra_arguments);
         now.disk_stalls = stalled.has_value();
         if (stalled && first_unready(now.problems) == nullptr)
@@ -246,11 +230,7 @@ void Service::decided(const Record& record) {
 
 void Service::publish(const State& state, StatusExtras extras) {
     const std::lock_guard guard(shared_->mutex);
-    if (epoch_in(state) != epoch_in(shared_->state)) shared_->size_reached.reset();
     shared_->state = state;
-    // The last promotion is still checked while the member already votes; that is no repair.
-    if (has_desired_size(state.facts) && state.cluster.phase != ClusterPhase::growing)
-        shared_->size_reached = state.facts.desired->size();
     shared_->extras = std::move(extras);
     shared_->published_at = clock::since_boot();
     shared_->published.notify_all();
