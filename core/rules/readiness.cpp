@@ -4,6 +4,7 @@
 
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate {
@@ -67,6 +68,10 @@ bool awaits_peers(const State& state, const MemberStatus& newest) {
     // The record may be on the volume of a replica that is created later.
     if (!known) return state.replica.phase == ReplicaPhase::parked && facts.record_known;
     const Ordinal self = facts.settings.self;
+    // A restore has stopped every etcd, and only its seed can finish it.
+    if (restore_holds_etcd(facts) && running_restore(facts) != nullptr &&
+        running_restore(facts)->seed > self)
+        return true;
     const ClusterRecord& record = *known;
     if (!is_founded(record)) return false;
     if (record.rebuild) return record.rebuild->survivor > self;

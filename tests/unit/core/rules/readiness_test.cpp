@@ -142,6 +142,17 @@ TEST(AwaitsPeers, ForTheSurvivorOfARebuildThatComesLater) {
     EXPECT_FALSE(waits(state));
 }
 
+TEST(AwaitsPeers, ForTheSeedOfARestoreThatComesLater) {
+    for (const std::uint32_t seed : {0U, 2U}) {
+        State state = test::state(1);
+        Operation& restore = state.facts.record->operation.emplace();
+        restore.epoch = state.facts.record->epoch;
+        restore.stage = OperationStage::committed;
+        restore.what = Restore{Ordinal{seed}};
+        EXPECT_EQ(seed == 2, waits(state));
+    }
+}
+
 TEST(AwaitsPeers, ForFoundersThatComeLater) {
     State state = test::state(0);
     state.facts.record->stage = RecordStage::forming;
