@@ -69,9 +69,7 @@ bool awaits_peers(const State& state, const MemberStatus& newest) {
     if (!known) return state.replica.phase == ReplicaPhase::parked && facts.record_known;
     const Ordinal self = facts.settings.self;
     // A restore has stopped every etcd, and only its seed can finish it.
-    if (restore_holds_etcd(facts) && running_restore(facts) != nullptr &&
-        running_restore(facts)->seed > self)
-        return true;
+    if (restore_holds_etcd(facts) && running_restore(facts)->seed > self) return true;
     const ClusterRecord& record = *known;
     if (!is_founded(record)) return false;
     if (record.rebuild) return record.rebuild->survivor > self;
