@@ -214,7 +214,7 @@ TEST_F(FullDisk, BeginsNoClusterFromASnapshot) {
         cluster().command({"up", "--detach", "--from", store, "--set",
                            "etcd_arguments=--quota-backend-bytes=" + std::to_string(2 * mib)});
     EXPECT_EQ(too_large.status, 7);
-    EXPECT_NE(too_large.err.find("--quota-backend-bytes"), std::string::npos) << too_large.err;
+    EXPECT_NE(too_large.err.find("--set quota="), std::string::npos) << too_large.err;
     cluster().start({"--from", store});
     cluster().await_steady(1);
     EXPECT_EQ(word(), "then");
