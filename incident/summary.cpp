@@ -114,10 +114,14 @@ std::string operation_sentence(const Incident& incident, const Period<Operation>
 std::string operation_sentences(const Incident& incident) {
     std::string text;
     std::size_t left = incident.operations.size();
+    std::size_t unnamed = 0;
     for (const Period<Operation>& period : incident.operations)
         if (left-- <= rollouts_named_max || std::holds_alternative<Restore>(period.value.what))
             text += operation_sentence(incident, period);
-    return text;
+        else
+            ++unnamed;
+    if (unnamed == 0) return text;
+    return text + "This summary leaves out " + counted(unnamed, "earlier rolling restart") + ". ";
 }
 
 std::string deeds_sentence(const Incident& incident) {

@@ -90,6 +90,20 @@ TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
         "no fault. The journals show no loss of quorum; the cluster was stopped on request");
 }
 
+TEST_F(Summary, RollingRestartsThatItLeavesOutAreCounted) {
+    begin(1);
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    int second = 1;
+    for (std::uint64_t id = 1; id <= 6; ++id)
+        for (const OperationStage stage : {OperationStage::open, OperationStage::done}) {
+            ++record.revision.value;
+            record.operation = {OperationId{id}, {}, stage, "set", "", Rollout{}};
+            see(0, ++second, RecordSeen{record, ""});
+        }
+    EXPECT_SAYS("This summary leaves out 2 earlier rolling restarts.");
+}
+
 TEST_F(Summary, WithoutEventsAllIsUnknown) {
     EXPECT_SAYS("It is not known whether any faults occurred.");
 }
