@@ -9,7 +9,7 @@ namespace {
 struct WaitArguments : TargetArguments {
     using TargetArguments::TargetArguments;
 
-    std::string state;
+    std::string state = "steady";
     std::optional<std::int64_t> replicas;
     std::string patience = "60s";
 };
@@ -37,7 +37,7 @@ Exit wait(const WaitArguments& arguments) {
 void add_wait(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<WaitArguments>(new_locator);
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
-    verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").required();
+    verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").show_default();
     verb.add_option("--replicas", arguments->replicas,
                     "also wait until the desired replica count has this value");
     verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
