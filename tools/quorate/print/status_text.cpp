@@ -86,7 +86,8 @@ std::string backup_progress(const agent::BackupReport& backup) {
     const auto time = [](const char* before, Instant at) {
         return at == Instant{} ? "" : before + utc_text(at);
     };
-    if (progress.stored_until == Instant{}) return "nothing stored since the backup started";
+    if (progress.stored_until == Instant{})
+        return "has started, and has added nothing yet to what is stored";
     const std::string age = " (" + kubectl::age_text(backup.age.value_or(Span{})) + " ago)";
     const std::string drill = time(", passed a restore drill at ", progress.drilled_at);
     if (!backup.continuous)
