@@ -79,9 +79,13 @@ Span silence_until_down(const State& state) {
 }
 // A member that fails one probe may be in an election, as all others are then. So it counts as down
 // only when it stays silent. Without a quorum, a rollout restarts a running etcd only when a person
-// has named its replica: otherwise every member would be restarted at once.
+// has named its replica, or to go back: otherwise every member would be restarted at once.
 bool own_member_is_down(const State& state) {
     const Facts& facts = state.facts;
+    // The agent would only start again with the configuration that it has.
+    if (!stop_is_deferred(state) && facts.record &&
+        is_on_trial_elsewhere(*facts.record, facts.settings.self))
+        return false;
     if (!facts.etcd_running) return true;
     const ProbeFact* own = facts.probes.find(facts.settings.self);
     if (own == nullptr || own->status.serves) return false;
@@ -90,7 +94,8 @@ bool own_member_is_down(const State& state) {
         return false;
     if (stop_is_deferred(state) || another_served(facts)) return true;
     const Rollout* rollout = running_rollout(facts);
-    return !own->status.refuses_agents && (rollout == nullptr || rollout->only || has_turn(state));
+    return !own->status.refuses_agents && (rollout == nullptr || rollout->only || has_turn(state) ||
+                                           stage_is(facts, OperationStage::reverting));
 }
 
 // Followers go first, the highest ordinal first, and the leader goes last.

@@ -22,6 +22,13 @@ bool is_withdrawn(const Operation& operation) {
            operation.stage == OperationStage::failed;
 }
 
+// The operation is a rollout whose generation this replica is to get.
+bool is_meant_for(const Operation& operation, Ordinal replica) {
+    const auto* rollout = std::get_if<Rollout>(&operation.what);
+    return rollout != nullptr && !has_ended(operation) && !is_withdrawn(operation) &&
+           is_in_scope(*rollout, replica);
+}
+
 // The replica of a voter that serves and is not about to be removed.
 std::optional<Ordinal> reliable_replica_of(const Facts& facts, const ListedMember& member) {
     const auto ordinal = ordinal_of(facts, member);
@@ -111,11 +118,19 @@ VolumeIdentity restored_identity(const Facts& facts) {
     return identity;
 }
 
+bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self) {
+    const auto& operation = record.operation;
+    if (!operation || !is_meant_for(*operation, self) || !record.turn || record.turn == self)
+        return false;
+    return std::none_of(record.replicas.begin(), record.replicas.end(), [&](const auto& replica) {
+        return replica.second.generation == operation->id;
+    });
+}
+
 OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {
-    if (!record.operation || has_ended(*record.operation) || is_withdrawn(*record.operation))
-        return {};
-    const auto* rollout = std::get_if<Rollout>(&record.operation->what);
-    return rollout != nullptr && is_in_scope(*rollout, self) ? record.operation->id : OperationId{};
+    const bool takes_it = record.operation && is_meant_for(*record.operation, self) &&
+                          !is_on_trial_elsewhere(record, self);
+    return takes_it ? record.operation->id : OperationId{};
 }
 
 bool runs_unwanted_generation(const Facts& facts) {
@@ -123,7 +138,7 @@ bool runs_unwanted_generation(const Facts& facts) {
     const Operation& operation = *facts.record->operation;
     const bool runs_it = facts.settings.generation == operation.id;
     if (is_withdrawn(operation)) return runs_it && facts.settings.generation_failure.empty();
-    return !runs_it && generation_to_start(*facts.record, facts.settings.self) == operation.id;
+    return !runs_it && is_meant_for(operation, facts.settings.self);
 }
 
 std::vector<Ordinal> outdated_replicas(const Facts& facts) {

@@ -29,6 +29,9 @@ ClusterRecord with_restored_epoch(const Facts& facts);
 // the data of a restore that ends otherwise never serves.
 VolumeIdentity restored_identity(const Facts& facts);
 
+// Another replica has the turn of an open rollout, and none has served with its generation yet. If
+// that generation is bad, a second replica that started with it would cost the quorum.
+bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self);
 // The generation that an agent must start with, when no etcd runs on its volume. 0: the
 // configuration that the place keeps.
 OperationId generation_to_start(const ClusterRecord& record, Ordinal self);

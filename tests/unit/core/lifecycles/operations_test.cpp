@@ -370,6 +370,14 @@ TEST(Generation, OfARolloutIsStartedWithOnlyUntilItIsRevertedOrHasEnded) {
         EXPECT_EQ(stage == open || stage == committed ? id : OperationId{},
                   generation_to_start(*during(rollout(stage)).facts.record, Ordinal{0}));
 }
+TEST(Generation, IsLeftToTheHolderOfTheTurnUntilOneReplicaHasServedWithIt) {
+    ClusterRecord record = *during(rollout()).facts.record;
+    record.turn = Ordinal{2};
+    EXPECT_EQ(id, generation_to_start(record, Ordinal{2}));
+    EXPECT_EQ(OperationId{}, generation_to_start(record, Ordinal{0}));
+    record.replicas[Ordinal{1}].generation = id;
+    EXPECT_EQ(id, generation_to_start(record, Ordinal{0}));
+}
 
 // ---- planned restarts
 
@@ -411,6 +419,15 @@ TEST(Restart, DoesNotWaitInAClusterThatIsPaused) {
 }
 TEST(Restart, OfAMemberThatStaysDownNeedsNoTurn) {
     EXPECT_EQ("Y07 -> ending", moved(turn_restart(without(rolling(0), 0, seconds(30)))));
+}
+TEST(Restart, OfAMemberThatIsDownWaitsWhileAnotherTriesTheGeneration) {
+    EXPECT_EQ("none", moved(turn_restart(with_turn(without(rolling(0), 0, seconds(30)), 2))));
+}
+TEST(Restart, GoesBackAlsoWhenQuorumIsLost) {
+    State state = without(rolling(0, 0, reverting), 0, seconds(30));
+    state.facts.settings.generation = id;
+    none_serves(state, seconds(30));
+    EXPECT_EQ("Y07 -> ending", moved(turn_restart(state)));
 }
 TEST(Restart, OfAMemberThatMayOnlyBeSlowWaits) {
     EXPECT_EQ("none", moved(turn_restart(without(rolling(0), 0, seconds(29)))));
