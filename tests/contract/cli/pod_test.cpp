@@ -93,15 +93,15 @@ TEST_F(Pod, WithoutARunningEtcdEndsOnlyWithItsFourthKilledAgent) {
     if (!namespaces_can_be_made()) GTEST_SKIP() << "namespaces cannot be made here";
     const fs::path log = root / "log";
     Process outer(in_container(quorate({"--config", config()})), log);
-    ASSERT_TRUE(eventually([&] { return text_of(log).find("retrying") != std::string::npos; }));
-    const pid_t first = child_of(outer.pid());
-    pid_t agent = 0;
-    for (int kills = 0; kills < 4; ++kills) {
-        const pid_t killed = agent;
+    // An agent that is killed while it starts may leave a helper program, which would then be taken
+    // for the next agent. So each one is killed once it waits for the API server.
+    for (const char* start : {"", "again in 200 ms", "again in 400 ms", "again in 800 ms"}) {
         ASSERT_TRUE(eventually([&] {
-            agent = child_of(first);
-            return agent != 0 && agent != killed;
+            const std::string text = text_of(log);
+            return text.find("retrying", text.find(start)) != std::string::npos;
         })) << text_of(log);
+        const pid_t agent = child_of(child_of(outer.pid()));
+        ASSERT_GT(agent, 0);
         ::kill(agent, SIGKILL);
     }
     EXPECT_EQ(outer.await_exit(), 128 + SIGKILL) << text_of(log);
