@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.hpp"
+#include "core/facts/evidence.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -154,8 +155,11 @@ void Intents::look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter) 
     const bool under_way =
         std::any_of(state.in_flight.begin(), state.in_flight.end(),
                     [&](const auto& entry) { return serves(matter, state, entry.second.body); });
+    // No member can be added or removed while a restore has stopped them all; L1 sees that it ends.
+    const bool is_held = matter == Matter::change && restore_holds_etcd(state.facts);
     // An agent that got an unknown observation stops on purpose.
-    if (phase == 0 || phase != one.phase || under_way || world_.agents[agent]->halted()) {
+    if (phase == 0 || phase != one.phase || under_way || is_held ||
+        world_.agents[agent]->halted()) {
         one = Unfinished{phase, world_.kernel.now};
         return;
     }
