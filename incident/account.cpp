@@ -170,6 +170,9 @@ void Account::note_outcome(const CommandEnded& ended, Instant at) {
 
 void Account::take_over(const Event& event, const Decision& decision) {
     if (std::holds_alternative<AgentStarted>(event.observation)) {
+        // The start after a stop on request is as planned as that stop was.
+        if (state_.exiting && state_.facts.stop_requested)
+            planned_stop_until_ = event.at + planned_start_max;
         awaited_.clear();
         parked_.clear();
         is_restarting_ = false;
@@ -240,7 +243,10 @@ void Account::update_view() {
     Health& own = view_.members[replica_];
     if (own == Health::silent && state_.process.phase == ProcessPhase::starting)
         own = Health::starting;
-    if (!facts.etcd_running) own = Health::down;
+    // A restore hands no leadership over, so etcd takes no request while it shuts down.
+    const bool shuts_down =
+        restore_holds_etcd(facts) && state_.process.phase == ProcessPhase::draining;
+    if (!facts.etcd_running || shuts_down) own = Health::down;
     if (const MemberList* list = newest_list(facts)) {
         view_.voters.clear();
         for (const ListedMember& member : list->members)

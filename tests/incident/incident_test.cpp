@@ -26,12 +26,12 @@ class Summary : public testing::Test {
             start(agent, 1);
         }
     }
-    void start(std::uint32_t agent, int second) {
+    void start(std::uint32_t agent, int second, const std::string& letters = "sss") {
         settings.self = Ordinal{agent};
         see(agent, second, AgentStarted{settings, 1, {}}, issuing(StartEtcd{}));
         see(agent, second, CommandEnded{command, Done{}, EtcdSpawned{7}});
         see(agent, second, MembersSeen{members});
-        probe(agent, second, "sss");
+        probe(agent, second, letters);
     }
     void see(std::uint32_t agent, int second, Observation seen, const Decision& decision = {}) {
         const Event event{EventSeq{++events}, Instant{} + seconds(second), std::move(seen)};
@@ -193,6 +193,37 @@ TEST_F(Summary, AStopOnRequestIsNoOutage) {
     }
     EXPECT_SAYS("no fault.");
     EXPECT_SAYS("no loss of quorum; the cluster was stopped on request for 10 min 0 s");
+}
+
+TEST_F(Summary, TheStartAfterAStopOnRequestIsNoOutageForAMinute) {
+    begin(3);
+    for (const std::uint32_t agent : {0U, 1U, 2U}) {
+        see(agent, 10, StopRequested{});
+        see(agent, 10, EtcdExited{{ExitClass::stopped, 0, 15, ""}}, issuing(ExitAgent{}));
+        start(agent, 20, "aaa");
+        probe(agent, 30, "aaa");
+    }
+    EXPECT_SAYS("no loss of quorum; the cluster was stopped on request");
+    for (const std::uint32_t agent : {0U, 1U, 2U})
+        for (int second = 40; second <= 100; second += 10)
+            probe(agent, second, "aaa");
+    EXPECT_SAYS("The cluster had no working quorum for 20.0 s");
+}
+
+TEST_F(Summary, TheOutageOfARestoreBeginsWhenEtcdIsAskedToStop) {
+    begin(3);
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    record.revision.value = 1;
+    record.operation = {OperationId{1}, {}, OperationStage::stopping, "", "", Restore{}};
+    const auto draining = static_cast<std::uint8_t>(ProcessPhase::draining);
+    Decision stops;
+    stops.hits = {{RuleId::P07, Machine::process, Verdict::taken, 0, draining, {}, {}}};
+    for (const std::uint32_t agent : {0U, 1U, 2U}) {
+        see(agent, 3, RecordSeen{record, ""}, stops);
+        see(agent, 5, EtcdExited{{ExitClass::stopped, 0, 15, ""}});
+    }
+    EXPECT_SAYS("stopped on request for 2.0 s");
 }
 
 TEST_F(Summary, OnlyCommandsThatSucceededCountAsDone) {
