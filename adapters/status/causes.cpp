@@ -135,6 +135,15 @@ Finding no_new_connections(const AgentConfig& config, const std::string& error,
         .unready = "NoNewConnections"};
 }
 
+Finding writes_are_refused(const AgentConfig& config, const std::string& error) {
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = "etcd refuses even the smallest write: " + error,
+            .doing = "no further replica is restarted, and the new configuration is taken back",
+            .next_step = {"wait for that, or run", StepAction{ActionKind::abort_operation}},
+            .unready = "WritesRefused"};
+}
+
 Finding agents_are_refused(const AgentConfig& config) {
     const std::string etcdctl =
         (in_a_pod(config) ? "kubectl exec -it " + pod_of(config) + " --namespace " +

@@ -20,6 +20,7 @@ Finding data_is_gone(const AgentConfig& config, const std::filesystem::path& mis
                      const std::filesystem::path& open_db, bool others_serve);
 Finding no_new_connections(const AgentConfig& config, const std::string& error,
                            process::OpenFiles files);
+Finding writes_are_refused(const AgentConfig& config, const std::string& error);
 Finding agents_are_refused(const AgentConfig& config);
 Finding out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
                       PodManagement policy);

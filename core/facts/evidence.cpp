@@ -176,10 +176,9 @@ bool list_is_evidence(const State& state) {
     const bool own_etcd_reports =
         own != nullptr && own->status.serves && own->healthy_since <= facts.list_at;
     if (!own_etcd_reports && state.now > aged) return false;
+    // Until the record of a new epoch names its cluster, a list may be that of the former one.
     return facts.list && facts.list_current && facts.list->freshness == Freshness::linearizable &&
-           facts.record &&
-           (facts.record->cluster_id.value == 0 ||
-            facts.list->cluster_id == facts.record->cluster_id);
+           facts.record && facts.list->cluster_id == facts.record->cluster_id;
 }
 
 namespace {

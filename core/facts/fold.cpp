@@ -7,6 +7,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/fold_outcome.hpp"
 #include "core/facts/fold_record.hpp"
+#include "core/facts/generation.hpp"
 #include "core/facts/judging.hpp"
 #include "core/facts/memory.hpp"
 
@@ -94,13 +95,25 @@ Progress progress_of(const Facts& facts) {
     }
     return progress;
 }
+void note_replaced_rollout(Settings& settings, const Progress& before, const Progress& now) {
+    const bool was_kept =
+        before.stage == OperationStage::committed || before.stage == OperationStage::done;
+    const bool is_replaced = now.operation != before.operation && now.operation != OperationId{};
+    if (is_replaced && !was_kept && before.operation != OperationId{} &&
+        settings.generation == before.operation && settings.generation_failure.empty())
+        settings.generation = unkept_generation;
+}
 void note_progress(State& state, const Progress& before) {
     Facts& facts = state.facts;
     const Progress now = progress_of(facts);
     // A change of the old cluster's members would take the seed of the new one for its target.
-    if (now.epoch != before.epoch) state.change = ChangeState{};
+    if (now.epoch != before.epoch) {
+        state.change = ChangeState{};
+        facts.list_current = false;
+    }
     if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
     if (now.operation == before.operation && now.stage == before.stage) return;
+    note_replaced_rollout(facts.settings, before, now);
     facts.operations.stage_seen_at = state.now;
     facts.operations.failure.clear();
     // A new stage is acted on at once; only a repeated command waits.

@@ -6,6 +6,7 @@
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/operations.hpp"
 
 namespace quorate {
 namespace {
@@ -91,7 +92,8 @@ bool was_silent_too_long(const View& view) {
     const Facts& facts = view.state.facts;
     const Instant quiet = view.probe != nullptr ? view.probe->quiet_since : Instant{};
     const Instant since =
-        std::max({view.member.since, quiet, facts.started_at, facts.slept_at, serves_since(facts)});
+        std::max({view.member.since, quiet, facts.started_at, facts.slept_at, serves_since(facts),
+                  silence_is_excused_until(facts, view.member.ordinal)});
     const Span limit = view.listed.learner ? facts.settings.policy.learner_stuck_after
                                            : silence_limit(facts, view.member.ordinal);
     return view.state.now >= since + limit;

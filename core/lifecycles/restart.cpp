@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/generation.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/intent.hpp"
@@ -37,12 +38,32 @@ bool agent_is_stopping(const State& state) { return state.facts.stop_requested; 
 bool stop_is_unwanted(const State& state) {
     return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state));
 }
+bool own_learner_answers(const State& state) {
+    const ProbeFact* own = state.facts.probes.find(state.facts.settings.self);
+    return own != nullptr && own->status.answers && own->status.learner;
+}
+// A replica that was down or is new gets a generation without the turn. If that does not work, only
+// the turn has the rollout reverted (T04, T05). It is taken late, because it keeps other replicas
+// on their former configuration, and a quorum may need the new one on all of them.
+bool trial_lacks_the_turn(const State& state) {
+    const Facts& facts = state.facts;
+    if (running_rollout(facts) == nullptr || !stage_is(facts, OperationStage::open) ||
+        facts.settings.generation != facts.record->operation->id || !facts.etcd_running)
+        return false;
+    const bool works =
+        own_learner_answers(state) || (own_member_serves(state) && facts.health_problem.empty());
+    return !works && !facts.record->turn && generation_is_untried(*facts.record) && facts.desired &&
+           facts.desired->includes(facts.settings.self) && !cannot_write(state) &&
+           state.now >= facts.started_at + facts.settings.policy.quorum_lost_after;
+}
 // A rollout must first know which generation this replica runs, or the next one would be restarted
 // in its place. Outside of a rollout, a replica that waits for a person has no use for the turn.
 bool own_turn_is_over(const State& state) {
     if (!has_turn(state) || cannot_write(state)) return false;
     if (running_rollout(state.facts) == nullptr)
         return own_member_serves(state) || state.replica.phase == ReplicaPhase::parked;
+    // A learner may catch up for longer than a turn lasts, and no replica restarts meanwhile.
+    if (own_learner_answers(state)) return true;
     const ReplicaEntry* entry = own_entry(state.facts);
     return own_member_serves(state) && entry != nullptr &&
            entry->ready_for == state.facts.record->operation->id;
@@ -64,8 +85,7 @@ bool turn_is_abandoned(const State& state) {
 bool replica_is_not_coming_back(const State& state) {
     const Facts& facts = state.facts;
     return stop_is_deferred(state) &&
-           (!facts.halted_because.empty() || !facts.record || !facts.desired ||
-            !facts.desired->includes(facts.settings.self));
+           (!facts.record || !facts.desired || !facts.desired->includes(facts.settings.self));
 }
 // A member that is only slow misses probes, but still votes, and several may be slow at once. So it
 // must be silent for longer while a restart out of turn could cost the quorum.
@@ -98,9 +118,11 @@ bool own_member_is_down(const State& state) {
                                            stage_is(facts, OperationStage::reverting));
 }
 
-// Followers go first, the highest ordinal first, and the leader goes last.
+// Followers go first, the highest ordinal first, and the leader goes last. A replica that has yet
+// to go back from a former rollout need not wait for its place.
 bool is_next_of_rollout(const State& state) {
     const Facts& facts = state.facts;
+    if (facts.settings.generation == unkept_generation) return true;
     const Ordinal self = facts.settings.self;
     const auto leader = leader_of(facts);
     const std::vector<Ordinal> outdated = outdated_replicas(facts);
@@ -183,6 +205,8 @@ constexpr Rule<RestartState> rules[] = {
            "this replica must restart with another configuration; waits for its turn"},
     {Y03,  idle,     own_turn_is_over,           end_turn,  idle,
            "the restart of this replica is over; gives the turn back"},
+    {Y18,  idle,     trial_lacks_the_turn,       take_turn, idle,
+           "the new configuration does not work here yet; takes the turn, which limits its trial"},
     {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
            "the replica with the turn did not come back; frees the turn"},
 

@@ -27,6 +27,17 @@ bool is_open(const State& state) { return stage_is(state.facts, OperationStage::
 bool is_committed(const State& state) { return stage_is(state.facts, OperationStage::committed); }
 bool is_not_committed(const State& state) { return !is_committed(state); }
 
+// The turn ends with the first health check that passes, so none has passed since the restart. This
+// is reported well before the turn expires: the others would only free it.
+bool serves_but_stays_unhealthy(const State& state) {
+    const Facts& facts = state.facts;
+    const Ordinal self = facts.settings.self;
+    if (facts.health_problem.empty() || facts.record->turn != self || !serves(facts, self))
+        return false;
+    const Instant since = std::max(
+        {facts.probes.find(self)->healthy_since, facts.operations.turn_seen_at, facts.slept_at});
+    return state.now >= since + Span{facts.settings.policy.unresponsive_after.us / 2};
+}
 // Why this replica does not start with the rollout's generation; empty: it may still start.
 std::string start_failure(const State& state) {
     const Facts& facts = state.facts;
@@ -38,6 +49,7 @@ std::string start_failure(const State& state) {
         if (step.advice.empty() || step.action) return state.replica.reason;
         return state.replica.reason + " (next step: " + step.advice + ")";
     }
+    if (serves_but_stays_unhealthy(state)) return facts.health_problem;
     if (state.process.failures < failed_starts_max) return {};
     if (!facts.last_exit) return "etcd cannot be started";
     const ChildExit& exit = *facts.last_exit;
@@ -65,7 +77,7 @@ bool runs_and_awaits_quorum(const State& state) {
            state.now >= std::max(facts.started_at, facts.exited_at) + window;
 }
 // What the record should say of this replica. A replica that is not ready keeps the generation that
-// it last reported, so that a new one counts only once it has served.
+// it last reported, so that a new one counts only once it has served and passed the health checks.
 ReplicaEntry own_report(const State& state) {
     const Facts& facts = state.facts;
     ReplicaEntry entry = *own_entry(facts);
@@ -73,9 +85,11 @@ ReplicaEntry own_report(const State& state) {
     const bool serving = own != nullptr && is_ready(state, own->status);
     const bool is_up = serving || runs_and_awaits_quorum(state);
     entry.ready_for = is_up && facts.health_problem.empty() ? id_of(state) : OperationId{};
+    const bool fails_trial = serving && is_open(state) && !facts.health_problem.empty() &&
+                             facts.settings.generation == id_of(state);
     if (!facts.settings.generation_failure.empty())
         entry.generation = {};
-    else if (is_up)
+    else if (is_up && !fails_trial)
         entry.generation = facts.settings.generation;
     return entry;
 }

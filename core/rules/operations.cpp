@@ -6,6 +6,7 @@
 #include "core/base/limits.hpp"
 #include "core/base/mix.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/generation.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -27,6 +28,13 @@ bool is_meant_for(const Operation& operation, Ordinal replica) {
     const auto* rollout = std::get_if<Rollout>(&operation.what);
     return rollout != nullptr && !has_ended(operation) && !is_withdrawn(operation) &&
            is_in_scope(*rollout, replica);
+}
+
+// The replica has passed its health checks. One that waits to go back need not: the generation may
+// be what fails them, on several replicas at once.
+bool clears(const ReplicaEntry& entry, const Operation& rollout) {
+    return entry.ready_for == rollout.id || entry.generation == unkept_generation ||
+           (is_withdrawn(rollout) && entry.generation == rollout.id);
 }
 
 // The replica of a voter that serves and is not about to be removed.
@@ -68,7 +76,9 @@ std::string refusal_of(const Operation& request, const Facts& facts) {
     if (replica && !facts.desired->includes(*replica))
         return "replica " + std::to_string(replica->value) + " is beyond the desired replica count";
     if (restore == nullptr)
-        return facts.record && is_founded(*facts.record) ? "" : "there is no cluster yet";
+        return facts.record && is_founded(*facts.record)
+                   ? ""
+                   : "the cluster has not formed yet; wait until it serves, and ask again";
     if (request.epoch != Epoch{} && (!facts.record || request.epoch != facts.record->epoch))
         return "the cluster was restored or rebuilt after the plan was made";
     return {};
@@ -118,13 +128,15 @@ VolumeIdentity restored_identity(const Facts& facts) {
     return identity;
 }
 
-bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self) {
-    const auto& operation = record.operation;
-    if (!operation || !is_meant_for(*operation, self) || !record.turn || record.turn == self)
-        return false;
+bool generation_is_untried(const ClusterRecord& record) {
     return std::none_of(record.replicas.begin(), record.replicas.end(), [&](const auto& replica) {
-        return replica.second.generation == operation->id;
+        return replica.second.generation == record.operation->id;
     });
+}
+
+bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self) {
+    return record.operation && is_meant_for(*record.operation, self) && record.turn &&
+           record.turn != self && generation_is_untried(record);
 }
 
 OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {
@@ -135,6 +147,7 @@ OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {
 
 bool runs_unwanted_generation(const Facts& facts) {
     if (!facts.record || !facts.record->operation) return false;
+    if (facts.settings.generation == unkept_generation) return true;
     const Operation& operation = *facts.record->operation;
     const bool runs_it = facts.settings.generation == operation.id;
     if (is_withdrawn(operation)) return runs_it && facts.settings.generation_failure.empty();
@@ -159,10 +172,9 @@ std::optional<Ordinal> unready_replica(const Facts& facts, Ordinal except) {
     for (const Ordinal replica : facts.desired->ordinals()) {
         if (replica == except) continue;
         const ReplicaEntry* entry = facts.record->replicas.find(replica);
-        const bool has_reported =
-            running_rollout(facts) == nullptr ||
-            (entry != nullptr && entry->ready_for == facts.record->operation->id);
-        if (!has_reported || !serves(facts, replica)) return replica;
+        const bool is_cleared = running_rollout(facts) == nullptr ||
+                                (entry != nullptr && clears(*entry, *facts.record->operation));
+        if (!is_cleared || !serves(facts, replica)) return replica;
     }
     return std::nullopt;
 }
@@ -199,6 +211,17 @@ bool turn_has_expired(const State& state) {
     const Policy& policy = facts.settings.policy;
     const Instant since = std::max(facts.operations.turn_seen_at, facts.slept_at);
     return facts.record->turn && state.now >= since + policy.stop_grace + policy.unresponsive_after;
+}
+
+Instant silence_is_excused_until(const Facts& facts, Ordinal replica) {
+    if (!facts.record || !facts.record->operation || !facts.desired) return {};
+    const Operation& operation = *facts.record->operation;
+    const auto* rollout = std::get_if<Rollout>(&operation.what);
+    if (rollout == nullptr || !is_in_scope(*rollout, replica) || !facts.desired->includes(replica))
+        return {};
+    if (is_withdrawn(operation)) return facts.operations.stage_seen_at;
+    if (has_ended(operation) || facts.record->turn != replica) return {};
+    return facts.operations.turn_seen_at + facts.settings.policy.stop_grace * 2;
 }
 
 bool may_write_record(const State& state, Instant retry_at) {

@@ -29,6 +29,8 @@ ClusterRecord with_restored_epoch(const Facts& facts);
 // the data of a restore that ends otherwise never serves.
 VolumeIdentity restored_identity(const Facts& facts);
 
+// No replica has served with the generation of the record's operation and passed its health checks.
+bool generation_is_untried(const ClusterRecord& record);
 // Another replica has the turn of an open rollout, and none has served with its generation yet. If
 // that generation is bad, a second replica that started with it would cost the quorum.
 bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self);
@@ -53,6 +55,9 @@ MemberId successor_of_own_member(const Facts& facts);
 
 // The holder of the turn has had as long to come back as a silent member has before it is replaced.
 bool turn_has_expired(const State& state);
+// Until then a rollout explains the silence of this replica: it tries a new generation, or must go
+// back to its former one. So a bad generation is reverted before it costs the replica its member.
+Instant silence_is_excused_until(const Facts& facts, Ordinal replica);
 
 // How long a seed may take to prepare its data: an hour by default.
 inline Span preparation_limit(const Policy& policy) { return policy.command_deadline * 360; }

@@ -6,6 +6,7 @@
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/operations.hpp"
 
 namespace quorate {
 namespace {
@@ -15,7 +16,8 @@ bool silence_is_measured(const State& state) {
     return std::any_of(facts.probes.begin(), facts.probes.end(), [&](const auto& entry) {
         const auto& [ordinal, probe] = entry;
         if (healthy(probe.status) || probe.status.unresolved) return false;
-        const Instant since = std::max({probe.quiet_since, facts.slept_at, serves_since(facts)});
+        const Instant since = std::max({probe.quiet_since, facts.slept_at, serves_since(facts),
+                                        silence_is_excused_until(facts, ordinal)});
         return state.now < since + silence_limit(facts, ordinal);
     });
 }

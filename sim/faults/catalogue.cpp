@@ -143,7 +143,7 @@ constexpr FaultKind kinds[] = {
     // To a snapshot of this replica that lacks so many of its newest log entries.
     {restore,        "restore",       person,  operator_step, Shape::replica_number, at_once, 0, 100,     "S4"},
     // Rolling restarts, asked of this replica's agent. The number of "set" is a GenerationFlaw.
-    {Fault::set,     "set",           person,  operator_step, Shape::replica_number, at_once, 0, 3,       ""},
+    {Fault::set,     "set",           person,  operator_step, Shape::replica_number, at_once, 0, 5,       ""},
     {restart,        "restart",       person,  operator_step, Shape::replica,        at_once, 0, 0,       ""},
     {roll_upgrade,   "roll upgrade",  person,  operator_step, Shape::replica_release, at_once, 30'616, 0, ""},
     {Fault::abort,   "abort",         person,  operator_step, Shape::replica,        at_once, 0, 0,       ""},

@@ -219,7 +219,7 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::restore:
             return world_.restore(one, episode.number);
         case Fault::set:
-            return world_.roll({static_cast<GenerationFlaw>(episode.number % 4)}, std::nullopt,
+            return world_.roll({static_cast<GenerationFlaw>(episode.number % 6)}, std::nullopt,
                                one);
         case Fault::restart:
             return world_.roll({}, Ordinal{one}, one);

@@ -27,10 +27,11 @@ void OperationChecks::stopping(std::uint8_t o) {
     stopping_[o] = world_.cluster.process(o).incarnation + 1;
     stopped_at_[o] = now;
     const Instant since = world_.oracles.serves_since(o);
-    const bool is_needed =
-        world_.cluster.serves(o) && since != Instant{} && since + unknowable < now;
-    const bool could_wait = facts.desired->replicas >= 3 && o < facts.desired->replicas &&
-                            facts.halted_because.empty() && facts.record;
+    // A member whose certificate has expired serves no client, and no peer reaches it.
+    const bool is_needed = world_.cluster.serves(o) && !world_.network.expired(o) &&
+                           since != Instant{} && since + unknowable < now;
+    const bool could_wait =
+        facts.desired->replicas >= 3 && o < facts.desired->replicas && facts.record;
     // A replica that was scaled down has stopped waiting, also if it is desired again by now.
     if (world_.oracles.scaled_lately()) return;
     if (repeats || !is_needed || !could_wait) return;

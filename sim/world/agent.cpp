@@ -117,7 +117,7 @@ void Agent::start() {
     if (world_.cluster.process(self_).life != Life::down)
         started.running = RunningEtcd{static_cast<std::int32_t>(life_ * 100), volume.identity};
     post(std::move(started));
-    report_health(std::exchange(is_healthy_, true));
+    if (!is_healthy_ || flaw_ == GenerationFlaw::refuses_writes) post_health();
     Happening next;
     next.target = self_;
     next.guard = life_;

@@ -198,6 +198,7 @@ class Agent final : private PartOfWorld,
     Settings settings() const;
     // operations.cpp; nullopt: the command has succeeded.
     bool load_generation();
+    void post_health();
     std::optional<Refused> prepare_data(const PrepareData& body);
     std::optional<Refused> install_data(const InstallData& body);
     void keep_generation(const KeepGeneration& body);

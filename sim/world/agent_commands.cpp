@@ -265,6 +265,7 @@ struct Agent::Execute {
         }
         EtcdFlags flags;
         flags.snapshot_count = world.config.snapshot_count;
+        flags.is_mute = agent.flaw_ == GenerationFlaw::etcd_is_mute;
         if (!etcd_runs()) world.cluster.start(agent.self_, body, flags, agent.etcd_);
         done(EtcdSpawned{static_cast<std::int32_t>(agent.life_ * 100 + 1)});
     }

@@ -60,6 +60,7 @@ void Cluster::start(std::uint8_t o, const StartEtcd& how, const EtcdFlags& flags
     p.version = version;
     p.start = how;
     p.flags = flags;
+    if (flags.is_mute) return;
     Happening boot;
     boot.kind = Kind::etcd_boot;
     boot.target = o;

@@ -34,6 +34,7 @@ struct View {  // one member, as another member that applied it knows it
 struct EtcdFlags {
     bool strict = true;  // --strict-reconfig-check
     bool initial_check = false;
+    bool is_mute = false;              // it runs, and never takes a connection
     Span corrupt_check;                // 0: never
     Span compact_check;                // 0: never
     std::uint64_t snapshot_count = 0;  // 0: the default of the release

@@ -11,9 +11,11 @@ namespace quorate::sim {
 // In the order of the numbers of the fault `set`.
 enum class GenerationFlaw : std::uint8_t {
     none,
-    etcd_exits,     // etcd rejects one of its arguments
-    unreadable,     // the agent cannot load it, and says so
-    agent_crashes,  // before it can say anything; after three starts it counts as unreadable
+    etcd_exits,      // etcd rejects one of its arguments
+    unreadable,      // the agent cannot load it, and says so
+    agent_crashes,   // before it can say anything; after three starts it counts as unreadable
+    etcd_is_mute,    // it runs, but neither peers nor clients reach it, as with a bad cipher list
+    refuses_writes,  // etcd serves reads, and the health check notices the rest
 };
 
 struct Generation {

@@ -95,9 +95,12 @@ bool Agent::load_generation() {
 }
 
 void Agent::report_health(bool is_healthy) {
-    if (is_healthy == is_healthy_) return;
-    is_healthy_ = is_healthy;
-    post(HealthChecked{is_healthy ? "" : "etcd takes no new connections"});
+    if (std::exchange(is_healthy_, is_healthy) != is_healthy) post_health();
+}
+
+void Agent::post_health() {
+    if (flaw_ == GenerationFlaw::refuses_writes) return post(HealthChecked{"etcd refuses writes"});
+    post(HealthChecked{is_healthy_ ? "" : "etcd takes no new connections"});
 }
 
 std::optional<Refused> Agent::prepare_data(const PrepareData& body) {

@@ -130,6 +130,24 @@ TEST_F(LongRollingRestart, TakesBackASettingThatDoesNotStart) {
     EXPECT_EQ(running_with("soon", 3), 0);
 }
 
+TEST_F(LongRollingRestart, TakesBackASettingThatOnlyBlocksWrites) {
+    form_of(3);
+    const Ran ran = cluster().command({"set", "etcd_arguments=--max-request-bytes=10"});
+    EXPECT_EQ(ran.status, 1);
+    EXPECT_TRUE(says(ran.err, "request is too large")) << ran.err;
+    EXPECT_EQ(await_end(3), OperationStage::failed);
+    EXPECT_EQ(running_with("max-request-bytes=10", 3), 0);
+}
+
+TEST_F(LongRollingRestart, TakesBackAnEtcdThatNeverServesAndKeepsItsMember) {
+    form_of(3);
+    const auto ids = cluster().member_ids(3);
+    const std::string mute = etcd_after("exec sleep infinity");
+    EXPECT_EQ(cluster().command({"upgrade", "--etcd", mute}).status, 1);
+    EXPECT_EQ(await_end(3), OperationStage::failed);
+    EXPECT_EQ(cluster().member_ids(3), ids);
+}
+
 TEST_F(LongRollingRestart, BeginsWithAReplicaThatIsDown) {
     form_of(3);
     const std::string fails =

@@ -61,6 +61,7 @@ struct Health::Findings {
     int write_error = 0;
     std::optional<etcd::Answer<Done>> read;
     process::OpenFiles files;
+    std::optional<etcd::Answer<Done>> write;  // only while a new generation is on trial
 };
 
 Health::Health(Loop& loop, const AgentConfig& config, Members& members, const Prober& prober)
@@ -102,8 +103,11 @@ void Health::check(const State& state) {
         run_.full_check_at = now + config_.policy.probe_period * probes_per_full_check;
         oom_kills_before_ = std::exchange(oom_kills_, memory_.oom_kills());
     }
+    // An idle cluster gets no writes from its agents, so only a new generation is tried with one.
+    const bool tries_write = passed_round_ != round_ && running_rollout(state.facts) != nullptr &&
+                             state.facts.settings.generation == state.facts.record->operation->id;
     checking_for_ = Span{};
-    tasks_.run([this, has_served, full, pid = run_.pid, round = round_] {
+    tasks_.run([this, has_served, full, tries_write, pid = run_.pid, round = round_] {
         const std::filesystem::path member = config_.paths.volume / "etcd" / "member";
         Findings found;
         found.began = clock::wall();
@@ -116,6 +120,8 @@ void Health::check(const State& state) {
             found.read = members_.client(config_.self)->read_as_new_client(connection_deadline);
             if (!std::holds_alternative<Done>(*found.read))
                 found.files = process::open_files_of(pid);
+            else if (tries_write)
+                found.write = members_.client(config_.self)->commit_no_op(connection_deadline);
         }
         return std::function<void()>([this, pid, found = std::move(found)] {
             checking_for_.reset();
@@ -149,7 +155,8 @@ void Health::checked(const Findings& found) {
     if (was_read || was_denied) {
         run_.failed_connections = 0;
         run_.connections.reset();
-        if (!run_.storage) passed_round_ = found.round;
+        const bool writes = !found.write || write_has_passed(*found.write, found.began);
+        if (!run_.storage && writes) passed_round_ = found.round;
         return;
     }
     // If the open connection does not serve either, the cause is not the new connection.
@@ -157,6 +164,17 @@ void Health::checked(const Findings& found) {
     const std::string& error =
         refusal != nullptr ? refusal->text : std::get<Unknown>(*found.read).text;
     note(run_.connections, causes::no_new_connections(config_, error, found.files), found.began);
+}
+
+// A write that is lost in an election proves nothing either way, and is tried again.
+bool Health::write_has_passed(const etcd::Answer<Done>& answer, Instant began) {
+    const auto* refusal = std::get_if<Refused>(&answer);
+    const bool was_denied = refusal != nullptr && etcd::is_about_users(*refusal);
+    if (refusal != nullptr && refusal->refusal == Refusal::not_possible && !was_denied)
+        note(run_.writes, causes::writes_are_refused(config_, refusal->text), began);
+    else
+        run_.writes.reset();
+    return was_denied || std::holds_alternative<Done>(answer);
 }
 
 void Health::etcd_exited(const State& state, ChildExit& exit) {
@@ -192,7 +210,7 @@ std::string Health::doubt(const State& state) const {
 
 std::vector<Finding> Health::problems(const State& state) const {
     std::vector<Finding> all;
-    for (const auto* found : {&run_.storage, &run_.connections, &run_.authentication})
+    for (const auto* found : {&run_.storage, &run_.connections, &run_.writes, &run_.authentication})
         if (*found) all.push_back(**found);
     // Without data, etcd is not restarted: the replica joins as a new member.
     if (!last_exit_ || state.replica.phase == ReplicaPhase::awaiting_admission) return all;

@@ -47,6 +47,7 @@ class Health {
         int failed_connections = 0;  // in a row
         std::optional<Finding> storage;
         std::optional<Finding> connections;
+        std::optional<Finding> writes;
         std::optional<Finding> authentication;
     };
 
@@ -58,6 +59,7 @@ class Health {
     Bytes allowed_memory() const;  // 0: no limit
     void check(const State& state);
     void checked(const Findings& found);
+    bool write_has_passed(const etcd::Answer<Done>& answer, Instant began);
 
     const AgentConfig& config_;
     Members& members_;

@@ -158,6 +158,22 @@ TEST(FoldList, AListOfAnotherClusterIsNoEvidence) {
     EXPECT_FALSE(list_is_evidence(state));
 }
 
+TEST(FoldList, NoListIsEvidenceUntilTheRecordNamesItsCluster) {
+    State state = test::state();
+    state.facts.record->cluster_id = ClusterId{};
+    EXPECT_FALSE(list_is_evidence(state));
+}
+
+// A rebuild keeps the cluster id.
+TEST(FoldList, ANewEpochMakesTheListStale) {
+    const State state = test::state();
+    ClusterRecord record = *state.facts.record;
+    ++record.revision.value;
+    EXPECT_TRUE(list_is_evidence(after(state, RecordSeen{record, {}})));
+    ++record.epoch.value;
+    EXPECT_FALSE(list_is_evidence(after(state, RecordSeen{record, {}})));
+}
+
 TEST(FoldList, AnAddedLearnerBringsTheListItWasAddedTo) {
     State state = test::state();
     const CommandId id = pending(state, AddLearner{Ordinal{0}, Ordinal{3}, "", Fence{6}});

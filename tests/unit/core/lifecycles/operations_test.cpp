@@ -1,6 +1,7 @@
 // Each row of the tables for requests, restores, rollouts and planned restarts.
 #include <gtest/gtest.h>
 
+#include "core/facts/fold.hpp"
 #include "core/lifecycles/request.hpp"
 #include "core/lifecycles/restart.hpp"
 #include "core/lifecycles/restore.hpp"
@@ -331,6 +332,25 @@ TEST(Rollout, IsRevertedByTheOthersWhenARestartedReplicaStaysSilent) {
     silent(state, 2, minutes(3));
     EXPECT_EQ("T05", answer(turn_rollout(state)));
 }
+TEST(Rollout, IsRevertedByAReplicaThatServesButStaysUnhealthy) {
+    State state = rolling(2, 1);
+    state.facts.record->turn = Ordinal{2};
+    state.facts.health_problem = "etcd refuses writes";
+    state.facts.probes[Ordinal{2}].healthy_since = now - seconds(59);
+    EXPECT_NE("T04", answer(turn_rollout(state)));
+    state.facts.probes[Ordinal{2}].healthy_since = now - seconds(60);
+    EXPECT_EQ("T04", answer(turn_rollout(state)));
+    EXPECT_EQ("replica 2 did not start: etcd refuses writes",
+              written(turn_rollout(state)).operation->failure);
+}
+TEST(Rollout, CountsAGenerationOnlyOnceItHasPassedTheHealthChecks) {
+    State state = rolling(2);
+    state.facts.settings.generation = id;
+    state.facts.health_problem = "etcd refuses writes";
+    EXPECT_EQ(OperationId{}, written(turn_rollout(state)).replicas.find(Ordinal{2})->generation);
+    state.facts.health_problem.clear();
+    EXPECT_EQ(id, written(turn_rollout(state)).replicas.find(Ordinal{2})->generation);
+}
 TEST(Rollout, LearnsOfAReplicaThatFailsAHealthCheck) {
     State state = rolling(0);
     state.facts.health_problem = "etcd takes no new connections";
@@ -415,6 +435,38 @@ TEST(Restart, DoesNotWaitInAClusterThatIsPaused) {
         State state = terminating(2, phase);
         state.facts.desired->replicas = 0;
         EXPECT_EQ(rule, moved(turn_restart(state)));
+    }
+}
+TEST(Restart, TakesItsTurnAlsoInAnAgentThatMakesNoOtherDecisions) {
+    State state = terminating(2);
+    state.facts.halted_because = "event type 99";
+    EXPECT_EQ("Y12 WriteRecord -> checking", moved(turn_restart(state)));
+}
+TEST(Restart, TakesTheTurnForAnUntriedGenerationThatDoesNotServe) {
+    State state = without(rolling(2), 2);
+    state.restart.phase = RestartPhase::idle;
+    state.facts.settings.generation = id;
+    state.facts.started_at = now - seconds(29);
+    EXPECT_EQ("none", moved(turn_restart(state)));
+    state.facts.started_at = now - seconds(30);
+    EXPECT_EQ("Y18 WriteRecord -> idle", moved(turn_restart(state)));
+    entry_of(state, 1).generation = id;
+    EXPECT_EQ("none", moved(turn_restart(state))) << "it works on another replica";
+}
+TEST(Restart, BackDoesNotWaitForTheHealthOfAReplicaThatMustGoBackToo) {
+    State state = rolling(2, 2, reverting);
+    entry_of(state, 1).ready_for = {};
+    EXPECT_EQ("Y12", answer(turn_restart(state)));
+}
+TEST(Restart, BackIsStillWantedWhenAnotherOperationReplacesTheRollout) {
+    for (const OperationStage stage : {reverting, failed, done}) {
+        State state = rolling(2, 1, stage);
+        ClusterRecord record = *state.facts.record;
+        ++record.revision.value;
+        record.operation = restore_to(0);
+        record.operation->id = OperationId{7};
+        fold(state, {EventSeq{11}, now, RecordSeen{record, {}}});
+        EXPECT_EQ(stage != done, runs_unwanted_generation(state.facts));
     }
 }
 TEST(Restart, OfAMemberThatStaysDownNeedsNoTurn) {
