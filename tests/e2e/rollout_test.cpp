@@ -130,8 +130,9 @@ TEST_F(LongRollingRestart, TakesBackASettingThatDoesNotStart) {
     EXPECT_EQ(running_with("soon", 3), 0);
 }
 
+// With this flag etcd 3.4 still serves reads. etcd 3.6 does not serve at all.
 TEST_F(LongRollingRestart, TakesBackASettingThatOnlyBlocksWrites) {
-    form_of(3);
+    form({.replicas = 3, .set = {}, .etcd = "3.4"});
     const Ran ran = cluster().command({"set", "etcd_arguments=--max-request-bytes=10"});
     EXPECT_EQ(ran.status, 1);
     EXPECT_TRUE(says(ran.err, "request is too large")) << ran.err;
