@@ -228,6 +228,22 @@ Answer<std::uint64_t> auth_revision_metric(const Url& url, const std::optional<T
                    "etcd_debugging_auth_revision, and /metrics on its client port lacks it"};
 }
 
+// AuthStatus is an entry in the log, on which a member of etcd 3.4 panics. So a member of 3.5 is
+// asked first whether its cluster has left 3.4: only then is 3.4 a valid target of a downgrade
+// (docs/etcd-facts.md#changes-of-users). Its /version says that too, but may be on another port.
+Answer<bool> all_members_know_auth_status(Link& link, const std::string& version,
+                                          gpr_timespec until) {
+    if (!version.starts_with("3.5.")) return !version.starts_with("3.4.");
+    pb::DowngradeRequest request;
+    request.set_version("3.4");
+    auto answer = call(link, methods::validate_downgrade, request, until);
+    if (const auto* unclear = std::get_if<Unknown>(&answer)) {
+        if (unclear->text.ends_with("invalid downgrade target version")) return false;
+        if (unclear->text.ends_with("downgrade job in progress")) return true;
+    }
+    return then<bool>(std::move(answer), [](const auto&) { return true; });
+}
+
 // A login without a name fails either way, but for different reasons.
 Answer<bool> asks_for_users(Link& link, gpr_timespec until) {
     auto answer = link.call(methods::authenticate, {}, until);
@@ -499,7 +515,10 @@ Answer<AuthStatus> Client::auth_status(const AuthStatus& last, Span deadline) {
         return then<AuthStatus>(std::move(asked), [](const auto&) { return AuthStatus{}; });
     const LogIndex applied{response->raftappliedindex()};
     if (applied == last.holds_at && applied != LogIndex{}) return last;
-    if (!response->version().starts_with("3.4."))
+    auto is_safe = all_members_know_auth_status(*wire_->link, response->version(), until);
+    if (!std::holds_alternative<bool>(is_safe))
+        return then<AuthStatus>(std::move(is_safe), [](bool) { return AuthStatus{}; });
+    if (std::get<bool>(is_safe))
         return then<AuthStatus>(
             call(*wire_->link, methods::auth_status, {}, until), [&](const auto& status) {
                 const LogIndex with_the_question{applied.value + 1};

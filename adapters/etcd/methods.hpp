@@ -48,6 +48,8 @@ inline constexpr Method<pb::HashKVRequest, pb::HashKVResponse> hash_kv{
     "/etcdserverpb.Maintenance/HashKV"};
 inline constexpr Method<pb::MoveLeaderRequest, pb::MoveLeaderResponse> move_leader{
     "/etcdserverpb.Maintenance/MoveLeader"};
+inline constexpr Method<pb::DowngradeRequest, pb::DowngradeResponse> validate_downgrade{
+    "/etcdserverpb.Maintenance/Downgrade"};
 inline constexpr Method<pb::LeaseGrantRequest, pb::LeaseGrantResponse> lease_grant{
     "/etcdserverpb.Lease/LeaseGrant"};
 inline constexpr Method<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse> lease_time_to_live{

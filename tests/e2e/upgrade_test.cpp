@@ -187,6 +187,18 @@ TEST_F(Upgrade, TheWayBackIsOpenWhileOneStillRunsTheOlder) {
     expect_all_run(etcd_3_5, ids);
 }
 
+// The continuous backup asks this each time that it writes.
+TEST_F(Upgrade, AQuestionAboutUsersCrashesNoMemberThatStillRuns34) {
+    const pid_t oldest = form_with(etcd_3_4).etcd_pid(0);
+    ASSERT_EQ(upgrade(etcd_3_5, {"--replica", "2"}).status, 0);
+    const auto upgraded = cluster().client(2);
+    cluster().await("an answer", [&] {
+        return std::holds_alternative<etcd::AuthStatus>(upgraded->auth_status({}, seconds(10)));
+    });
+    EXPECT_TRUE(writer().goes_on(30));
+    EXPECT_EQ(cluster().etcd_pid(0), oldest);
+}
+
 TEST_F(UpgradeFromOldRelease, ReplicasWhoseEtcdWasRefusedGoOnWhenTheOthersHaveGoneThrough) {
     const auto ids = form_with(etcd_3_5_old).member_ids(3);
     await_agreed("3.5");  // it is 3.0 at first if a peer was late
