@@ -10,6 +10,7 @@
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/remote.hpp"
+#include "tools/quorate/rollout/ca_rotation.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -60,9 +61,7 @@ std::string how_to_go_on(const Remote& target) {
 }
 
 Exit report_unsuccessful(const Operation& operation) {
-    const std::string state = agent::is_restore(operation)
-                                  ? "the cluster keeps its former data"
-                                  : "the replicas keep their former configuration";
+    const std::string state = state_after_withdrawal(operation);
     if (operation.failure.empty())
         return fail(Exit::cancelled, operation.title + ": cancelled; " + state);
     return fail(Exit::failed, operation.title + ": failed: " + operation.failure + "; " + state);
@@ -170,6 +169,13 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
                                           : ": not finished" + after + how_to_go_on(target)));
     if (status) print_problems(*status);
     return exit;
+}
+
+const char* state_after_withdrawal(const Operation& operation) {
+    if (agent::is_restore(operation)) return "the cluster keeps its former data";
+    if (is_ca_rotation(operation))
+        return "a CA that has changed stays changed, and members and clients keep working";
+    return "restarted replicas go back to their former configuration";
 }
 
 Exit refuse_beside(const Remote& target, const Operation& running) {

@@ -32,6 +32,9 @@ Result<void> request_operation(Remote& target, const Operation& request);
 // ends only the watching. `timeout` begins anew with each step, such as each restarted replica.
 Exit watch_operation(Remote& target, OperationId id, Span timeout);
 
+// What the cluster is left with when this operation fails or is cancelled, as a clause.
+const char* state_after_withdrawal(const Operation& operation);
+
 // Prints that this operation must end first.
 Exit refuse_beside(const Remote& target, const Operation& running);
 

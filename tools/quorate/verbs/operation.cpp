@@ -4,19 +4,10 @@
 
 #include <iostream>
 
-#include "adapters/status/operation_report.hpp"
 #include "tools/quorate/remote/target.hpp"
-#include "tools/quorate/rollout/ca_rotation.hpp"
 
 namespace quorate::cli {
 namespace {
-
-const char* state_after_abort(const Operation& operation) {
-    if (agent::is_restore(operation)) return "the cluster keeps its former data";
-    if (is_ca_rotation(operation))
-        return "a CA that has changed stays changed, and members and clients keep working";
-    return "restarted replicas go back to their former configuration";
-}
 
 Exit abort_operation(const TargetArguments& arguments) {
     auto target = find_remote(arguments, Needs::agents);
@@ -37,7 +28,7 @@ Exit abort_operation(const TargetArguments& arguments) {
     const auto now = last_operation(*target);
     if (now && *now && (*now)->id == operation.id && (*now)->stage == OperationStage::done)
         return fail(Exit::refused, operation.title + ": not cancelled: it was done first");
-    std::cout << operation.title << ": cancelled; " << state_after_abort(operation)
+    std::cout << operation.title << ": cancelled; " << state_after_withdrawal(operation)
               << "\nto wait for the cluster: " << target->command("wait", " --for steady")
               << std::endl;
     return Exit::ok;
