@@ -99,7 +99,7 @@ struct FoldResult {
             note_learner(state.facts.learners_differed, learner_compared(state),
                          state.change.member_id);
         } else {
-            judge_hashes(state.facts, without_removed(state.facts, compared), state.now);
+            judge_hashes(state.facts, of_voters_only(state.facts, compared), state.now);
         }
     }
 

@@ -97,16 +97,17 @@ void forget_judgement(Facts& facts, const MemberList* now) {
     facts.still_doubted = std::move(left);
 }
 
-ContentCompared without_removed(const Facts& facts, ContentCompared compared) {
+ContentCompared of_voters_only(const Facts& facts, ContentCompared compared) {
     const MemberList* list = newest_list(facts);
     if (list == nullptr) return compared;
     for (auto& [ordinal, hash] : compared.hashes) {
-        const bool listed = std::any_of(
+        const bool votes = std::any_of(
             list->members.begin(), list->members.end(),
             [&, of = ordinal, id = hash.member_id](const ListedMember& member) {
-                return id.value != 0 ? member.id == id : ordinal_of(facts, member) == of;
+                return !member.learner &&
+                       (id.value != 0 ? member.id == id : ordinal_of(facts, member) == of);
             });
-        if (!listed) hash = {};
+        if (!votes) hash = {};
     }
     return compared;
 }

@@ -14,9 +14,9 @@ bool judged_bad(const Facts& facts);
 // change, only its voters do, and none that is left alone.
 void forget_judgement(Facts& facts, const MemberList* now = nullptr);
 
-// Without the answers of members that were removed since the comparison began. They may differ, and
-// say nothing of the members that are left.
-ContentCompared without_removed(const Facts& facts, ContentCompared compared);
+// Without the answers of members that were removed since the comparison began, and of a learner
+// whose admission was dropped meanwhile. They may differ, and say nothing of the voters.
+ContentCompared of_voters_only(const Facts& facts, ContentCompared compared);
 
 // Hashes are comparable only for equal compact revisions [mvcc/hash.go]. If no two members could be
 // compared, the members in doubt stay in doubt.
