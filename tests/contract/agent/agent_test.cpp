@@ -170,11 +170,13 @@ TEST_F(AgentTest, AControlPlaneIsLeftAloneWhenEtcdEnds) {
 
 TEST_F(AgentTest, IsReadyOnlyWhileItsControlPlaneRuns) {
     start("[ -e $OUT.may ] || exit 3\n" + std::string(writes_to_etcd));
+    std::string answer;  // the next one may come while a new attempt of the control plane runs
     ASSERT_TRUE(eventually([&] {
-        return ready().find("etcd is ready, but the control plane is not running") !=
+        answer = ready();
+        return answer.find("etcd is ready, but the control plane is not running") !=
                std::string::npos;
     })) << log();
-    EXPECT_NE(ready().find(" 503 "), std::string::npos);
+    EXPECT_NE(answer.find(" 503 "), std::string::npos);
     std::ignore = ::close(::open((out().string() + ".may").c_str(), O_CREAT | O_WRONLY, 0600));
     EXPECT_TRUE(await_said("started\n")) << log();
     EXPECT_TRUE(eventually([&] { return ready().find(" 200 ") != std::string::npos; })) << log();
