@@ -23,6 +23,10 @@ void begin_life(State& state, const AgentStarted& started) {
     fresh.now = state.now;
     fresh.last_command = state.last_command;
     fresh.facts.settings = started.settings;
+    // An etcd that outlives its agent runs on with the generation that it had.
+    if (started.running && started.settings.generation != OperationId{} &&
+        state.facts.settings.generation == unkept_generation)
+        fresh.facts.settings.generation = unkept_generation;
     fresh.facts.entropy = started.entropy;
     fresh.facts.fresh_lineage = started.fresh_lineage;
     fresh.facts.started_at = state.now;
@@ -95,12 +99,24 @@ Progress progress_of(const Facts& facts) {
     }
     return progress;
 }
-void note_replaced_rollout(Settings& settings, const Progress& before, const Progress& now) {
+// Of the newest record, which may be one of an earlier life.
+struct KnownOperation {
+    OperationId id;
+    OperationStage stage = OperationStage::open;
+};
+KnownOperation known_operation(const Facts& facts) {
+    const auto& record = newest_record(facts);
+    if (!record || !record->operation) return {};
+    return {record->operation->id, record->operation->stage};
+}
+void note_replaced_rollout(Facts& facts, const KnownOperation& before) {
+    const OperationId now = known_operation(facts).id;
     const bool was_kept =
         before.stage == OperationStage::committed || before.stage == OperationStage::done;
-    const bool is_replaced = now.operation != before.operation && now.operation != OperationId{};
-    if (is_replaced && !was_kept && before.operation != OperationId{} &&
-        settings.generation == before.operation && settings.generation_failure.empty())
+    const bool is_replaced = now != before.id && now != OperationId{};
+    Settings& settings = facts.settings;
+    if (is_replaced && !was_kept && before.id != OperationId{} &&
+        settings.generation == before.id && settings.generation_failure.empty())
         settings.generation = unkept_generation;
 }
 void note_progress(State& state, const Progress& before) {
@@ -113,7 +129,6 @@ void note_progress(State& state, const Progress& before) {
     }
     if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
     if (now.operation == before.operation && now.stage == before.stage) return;
-    note_replaced_rollout(facts.settings, before, now);
     facts.operations.stage_seen_at = state.now;
     facts.operations.failure.clear();
     // A new stage is acted on at once; only a repeated command waits.
@@ -288,10 +303,12 @@ void fold(State& state, const Event& event) {
     state.now = event.at;
     const bool begins_life = std::holds_alternative<AgentStarted>(event.observation);
     const Progress before = begins_life ? Progress{} : progress_of(state.facts);
+    const KnownOperation operation = known_operation(state.facts);
     std::visit(Fold{state}, event.observation);
     give_up_overdue(state);
     accept_older_record(state.facts);
     note_progress(state, before);
+    note_replaced_rollout(state.facts, operation);
 }
 
 }  // namespace quorate

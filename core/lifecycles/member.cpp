@@ -32,10 +32,13 @@ bool volume_is_lost(const View& view) {
     if (entry == nullptr || entry->claim != VolumeClaim::wants_admission) return false;
     if (entry->member_id == view.listed.id) return true;
     // An entry without a member id is about a founder that lost its volume before it ever served.
-    // It says nothing about a learner that has just been added, nor about a member that has served:
-    // then the record is outdated, and the silence of that member is measured like any other.
+    // It says nothing about a learner that has just been added, nor about a member that has served
+    // or that joined after the founder's entry was reset (with_expelled): then the record is
+    // outdated, and the silence of that member is measured like any other.
+    const bool has_founded = is_founder(*facts.record, view.member.ordinal) &&
+                             (entry->nonce.value != 0 || entry->nonce_next.value != 0);
     const bool has_served = view.probe != nullptr && view.probe->healthy_since != Instant{};
-    return entry->member_id.value == 0 && !view.listed.learner && !has_served;
+    return entry->member_id.value == 0 && has_founded && !view.listed.learner && !has_served;
 }
 // A majority of hashes disagrees with this member, or a CORRUPT alarm names it although all hashes
 // agree (S13).

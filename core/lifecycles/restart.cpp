@@ -109,6 +109,9 @@ bool own_member_is_down(const State& state) {
     if (!facts.etcd_running) return true;
     const ProbeFact* own = facts.probes.find(facts.settings.self);
     if (own == nullptr || own->status.serves) return false;
+    // The agent may have slept while none of its timers was due. Then its member may have come back
+    // long ago, which the next probe shows.
+    if (state.now < state.restart.since + facts.settings.policy.probe_period) return false;
     if (own->status.learner) return stop_is_deferred(state);
     if (state.now < std::max(own->quiet_since, facts.slept_at) + silence_until_down(state))
         return false;

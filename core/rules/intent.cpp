@@ -123,6 +123,14 @@ bool founders_suffice(const Facts& facts) {
     return static_cast<std::size_t>(staying) >= quorum(founders.size());
 }
 
+// The log of this volume shows that the founders have elected a leader and committed entries: their
+// own entries have term 1. A record that was rolled back may still say that the cluster forms.
+bool volume_saw_it_form(const Facts& facts) {
+    return facts.reach && facts.reach->epoch == facts.record->epoch &&
+           facts.reach->last.term > Term{1} &&
+           facts.reach->commit.value > facts.record->founders.size();
+}
+
 // From this instant on, the newest probe of each peer began after the admission was read, even if
 // no result has been posted since. One probe may have been under way then, and the prober may have
 // paused before the next.
@@ -258,7 +266,7 @@ bool quorum_is_lost(const State& state) {
     const bool only_founder_waits =
         state.replica.phase == ReplicaPhase::parked && is_sole_member(facts);
     if (facts.record->stage == RecordStage::forming && founders_suffice(facts) &&
-        !only_founder_waits)
+        !only_founder_waits && !volume_saw_it_form(facts))
         return false;
     return facts.none_serves_since &&
            state.now >= *facts.none_serves_since + facts.settings.policy.quorum_lost_after;

@@ -27,9 +27,12 @@ void OperationChecks::stopping(std::uint8_t o) {
     stopping_[o] = world_.cluster.process(o).incarnation + 1;
     stopped_at_[o] = now;
     const Instant since = world_.oracles.serves_since(o);
-    // A member whose certificate has expired serves no client, and no peer reaches it.
-    const bool is_needed = world_.cluster.serves(o) && !world_.network.expired(o) &&
-                           since != Instant{} && since + unknowable < now;
+    // A member whose certificate has expired serves no client, and no peer reaches it. That it is
+    // valid again, its agent learns by a probe.
+    const bool is_valid =
+        !world_.network.expired(o) && world_.network.linked_since(o, o) + unknowable < now;
+    const bool is_needed =
+        world_.cluster.serves(o) && is_valid && since != Instant{} && since + unknowable < now;
     const bool could_wait =
         facts.desired->replicas >= 3 && o < facts.desired->replicas && facts.record;
     // A replica that was scaled down has stopped waiting, also if it is desired again by now.

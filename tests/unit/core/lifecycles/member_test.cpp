@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/rules/record_edits.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::member {
@@ -234,6 +235,13 @@ TEST(Member, AFounderThatNeverServedIsFailedWhenItsVolumeIsLost) {
     State state = lost_without_id();
     probed(state) = ProbeFact{};
     EXPECT_EQ("M14 -> failed", moved(turn_member(state, member_id(2))));
+}
+
+TEST(Member, AMemberThatJoinedSinceTheRecordWasReadIsNotFailedForIt) {
+    State state = lost_without_id();
+    state.facts.record = with_expelled(state.facts, Ordinal{2});
+    probed(state) = ProbeFact{};
+    EXPECT_EQ("M13 -> suspect", moved(turn_member(state, member_id(2))));
 }
 
 TEST(Member, AMemberThatHasServedIsNotFailedForAnOutdatedRecord) {
