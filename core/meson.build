@@ -39,5 +39,11 @@ core_lifecycles = static_library('core_lifecycles',
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, cpp_args: '-fno-exceptions')
 
+# Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
+core_consensus = static_library('core_consensus',
+  'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp',
+  include_directories: root, link_with: core_model,
+  override_options: together, cpp_args: ['-fno-exceptions', together_args])
+
 subdir('wire')
 subdir('engine')

@@ -6,7 +6,7 @@ sim_apart = static_library('sim_apart',
   'oracles/detection.cpp', 'oracles/identities.cpp', 'oracles/intents.cpp', 'oracles/knowledge.cpp',
   'oracles/oracles.cpp', 'oracles/peace.cpp', 'ports/journal.cpp', 'run/conclude.cpp', 'world/agent.cpp',
   'world/agent_commands.cpp', 'world/raft.cpp', 'world/supervisor.cpp', 'world/world.cpp',
-  include_directories: root, link_with: core_engine,
+  include_directories: root, link_with: [core_engine, core_consensus],
   override_options: together, cpp_args: together_args)
 sim_lib = static_library('sim',
   'coverage/coverage.cpp', 'enumerate/faults.cpp', 'faults/ailments.cpp',
@@ -17,7 +17,7 @@ sim_lib = static_library('sim',
   'world/beats.cpp', 'world/checks.cpp', 'world/claims.cpp', 'world/cluster.cpp', 'world/names.cpp',
   'world/versions.cpp', 'xv/model.cpp', 'xv/scenario.cpp', 'xv/stage.cpp', 'xv/tokens.cpp',
   'migration/kine_table.cpp', 'migration/life.cpp', 'backup/life.cpp',
-  'oracles/operations.cpp', 'world/operations.cpp',
-  include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine],
+  'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp',
+  include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine, core_consensus],
   override_options: together, cpp_args: together_args)
 

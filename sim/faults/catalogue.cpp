@@ -354,6 +354,13 @@ bool is_drawn(Fault fault) {
            fault != roll_upgrade;
 }
 
+bool needs_a_host(Fault fault) {
+    constexpr Fault others[] = {policy,      cut_store,   api_outage,  stale_watch, conflicts,
+                                steal_lease, record_back, lose_record, orphan_set};
+    return (fault >= drop_watch && fault <= forbidden) ||
+           std::find(std::begin(others), std::end(others), fault) != std::end(others);
+}
+
 Version release_of(std::uint32_t number) {
     return {number / 10'000, number / 100 % 100, number % 100};
 }

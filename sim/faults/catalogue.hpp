@@ -180,6 +180,9 @@ const FaultKind& kind_of(Fault fault);
 // an upgrade, whose order a person decides.
 bool is_drawn(Fault fault);
 
+// Faults of the host's API and of its store, which servers do not have.
+bool needs_a_host(Fault fault);
+
 // The number of a crash episode encodes the point and the command that the crash waits for.
 inline constexpr std::uint32_t crash_points = 3;
 const char* crash_point_name(std::uint32_t number);

@@ -55,6 +55,7 @@ void Episodes::note_in_a_repair(Fault fault) {
 }
 
 bool Episodes::apply(const Episode& episode) {
+    if (!world_.has_host() && needs_a_host(episode.fault)) return false;
     const bool waits = episode.fault == Fault::fill;
     if (kind_of(episode.fault).lasts_most == Span{} && !waits) return apply_now(episode);
     if (begins_with_a_step(episode.fault) && !apply_now(episode)) return false;
@@ -101,8 +102,7 @@ bool Episodes::apply_now(const Episode& episode) {
             world_.delete_pod(one, StopUrgency::when_spared);
             return true;
         case Fault::scale:
-            world_.scale(episode.number);
-            return true;
+            return world_.scale(episode.number);
         case Fault::policy:
             world_.set_policy(episode.number == 0 ? PodManagement::parallel
                                                   : PodManagement::ordered);

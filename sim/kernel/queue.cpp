@@ -50,6 +50,10 @@ const char* name_of(Kind kind) {
             return "news_again";
         case Kind::name_found:
             return "name_found";
+        case Kind::consensus_message:
+            return "consensus_message";
+        case Kind::consensus_wake:
+            return "consensus_wake";
     }
     return "?";
 }

@@ -36,6 +36,8 @@ enum class Kind : std::uint8_t {
     relist,
     news_again,
     name_found,
+    consensus_message,
+    consensus_wake,
 };
 const char* name_of(Kind kind);
 

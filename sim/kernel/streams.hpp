@@ -27,6 +27,7 @@ enum class Purpose : std::uint8_t {
     peer_delay,
     api,
     names,
+    consensus,
     count_,
 };
 

@@ -42,6 +42,8 @@ bool Detection::sees(std::uint8_t agent) const {
 // The agent can read the current state of the store: no cache shows an older one, and no request is
 // refused. Without a StatefulSet the desired replicas are unknown, and no agent acts.
 bool Detection::reads_the_store(std::uint8_t agent) const {
+    if (!world_.has_host())
+        return world_.servers.reaches_quorum(agent) && world_.servers.knows_the_newest(agent);
     return !world_.no_set() && world_.api_admits(agent) && world_.api.shows_now(agent) &&
            world_.api.trouble.busy == 0;
 }

@@ -63,6 +63,8 @@ struct OracleCounts {
     std::uint64_t outages = 0;       // L8: looks at healthy members without the store
     std::uint64_t ended = 0;         // L11: commands that got their outcome
     std::uint64_t unfinished = 0;    // L11: looks at agents that have begun something
+    std::uint64_t proposals = 0;     // S26: that were chosen; only without a host
+    std::uint64_t takeovers = 0;     // S26: ... of these, by a person
     InvariantCounts core;
 };
 

@@ -65,6 +65,21 @@ void Oracles::record_changed() {
     restored_unaware_ = restored_;
     for (std::uint8_t o = 0; o < Network::size; ++o)
         if (lost_[o]) note_loss_witness(o);
+    // Without a host, a restore or a rebuild leaves no trace once all volumes are from before it.
+    // The same one may then happen again, with the same member ids and revisions.
+    const auto& record = world_.store.record;
+    const auto is_later = [&](const Volume& volume) {
+        return volume.identity && record && record->epoch < volume.identity->epoch;
+    };
+    const bool had_later_epoch = restored_ != ClusterId{} || findings_.counts.rebuilds > 0;
+    if (world_.has_host() || !had_later_epoch || std::ranges::any_of(world_.volumes, is_later))
+        return;
+    highest_ = {};
+    std::erase_if(ran_, [&](const auto& ran) {
+        return std::ranges::none_of(world_.volumes, [&](const Volume& volume) {
+            return volume.data && volume.data->id.value == ran.first;
+        });
+    });
 }
 
 void Oracles::rolled_back(std::uint8_t o) { note_loss_witness(o); }

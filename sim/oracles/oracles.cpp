@@ -345,7 +345,7 @@ void Oracles::audit() {
     const auto leader = world_.cluster.able_leader();
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
-        if (!world_.network.reaches_store(o)) store_cut_at_[o] = world_.kernel.now;
+        if (!world_.reaches_store(o)) store_cut_at_[o] = world_.kernel.now;
     }
     contents_.audit();
     detection_.audit();

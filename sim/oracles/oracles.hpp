@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/oracles/agreement.hpp"
 #include "sim/oracles/contents.hpp"
 #include "sim/oracles/detection.hpp"
 #include "sim/oracles/findings.hpp"
@@ -33,13 +34,15 @@ class Oracles : private PartOfWorld {
           detection_(world, findings_),
           peace_(world, findings_),
           intents_(world, findings_),
-          operations_(world, findings_) {}
+          operations_(world, findings_),
+          agreement_(world, findings_) {}
 
     const std::vector<Violation>& found() const { return findings_.found(); }
     Instant found_at() const { return findings_.found_at(); }  // of the first finding
     const OracleCounts& counts() const { return findings_.counts; }
 
     // The world calls these.
+    Agreement& agreement() { return agreement_; }
     void removal_asked(std::uint8_t leader, MemberId target);
     void promotion_asked(std::uint8_t leader, MemberId target);
     void founding(std::uint8_t o, const EtcdData& data);
@@ -168,6 +171,7 @@ class Oracles : private PartOfWorld {
     Peace peace_;
     Intents intents_;
     OperationChecks operations_;
+    Agreement agreement_;
     std::map<std::uint64_t, EtcdData> installed_;  // by restore, until its epoch is in the record
     bool restored_without_quorum_ = false;
     std::map<std::uint64_t, Ran> ran_;  // by member id

@@ -41,6 +41,7 @@ bool approve(World& world) {
          survivor = world.best_survivor()) {
         world.scale(survivor->value + 1);
         world.run_for(seconds(30));
+        if (survivor->value >= world.store.desired.replicas) return false;  // agents refused it
     }
     return world.approve_rebuild();
 }
@@ -139,16 +140,24 @@ bool scale_as_asked(World& world) {
     const auto action = next_action(world);
     return action && action->kind == ActionKind::scale && !carry_out(world, *action).empty();
 }
+// On servers a person first gives up the lost acceptors, or no agent could record a plan.
+bool take_over_as_asked(World& world) {
+    if (world.has_host() || !world.servers.has_lost_its_quorum()) return false;
+    world.say("PERSON take-over");
+    return world.servers.take_over();
+}
 bool settles_when_scaled(World& world, Span bound) {
     constexpr int enough = 8;
     bool settled = settles(world, bound);
-    for (int i = 0; i < enough && !settled && scale_as_asked(world); ++i)
+    for (int i = 0; i < enough && !settled && (take_over_as_asked(world) || scale_as_asked(world));
+         ++i)
         settled = settles(world, bound);
     return settled;
 }
 
 // What was done; empty: nothing, because only a snapshot would help.
 std::string take_next_step(World& world) {
+    if (take_over_as_asked(world)) return "giving up the lost acceptors";
     if (const auto action = next_action(world)) return carry_out(world, *action);
     if (waits_for(world, ParkedBy::content) && bring_silent_voters_back(world))
         return "bringing the silent replicas back";

@@ -5,6 +5,7 @@
 //       (sim/report/milestones); `quorate sim run --scenario FILE --rewrite` writes it
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
 //   begin restore                       the cluster begins with a restore instead of being founded
+//   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   replicas N parallel|ordered         the last line of the setting: the world begins
 //   tape                                a drawn or reduced life (sim/tape): what does not apply is
 //       skipped, and the last line is "at TIME conclude [approving]"; there "at command 12 FAULT"
@@ -16,6 +17,7 @@
 //       "hold 0 for 20s"; without a time it lasts until the faults end, or until
 //   heal · free N · thaw N              end faults of the network, a held replica, a frozen one
 //   accuse no-member · disarm N|no-member|nospace · store MIB · erase MIB · approve
+//   take-over                           on servers: gives up the acceptors that an agent misses
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
 //   settle                              faults end; then steady, within ten minutes
 //   expect steady within 60s
@@ -114,6 +116,8 @@ class Runner {
             config_.backs_up = value == "on";
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
+        } else if (what == "place" && value == "servers") {
+            config_.place = PlaceKind::servers;
         } else if (what == "grace" && parse_span(value)) {
             config_.pod_grace = *parse_span(value);
         } else if (what == "replicas" && number(value)) {
@@ -160,6 +164,8 @@ class Runner {
             return resize(verb, *number(words[1]));
         } else if (verb == "upgrade" || verb == "downgrade") {
             return release(words);
+        } else if (verb == "take-over" && !world_->has_host()) {
+            return world_->servers.take_over() ? "" : "no agent misses a majority";
         } else if (verb == "settle") {
             world_->end_faults();
             return steady_within(minutes(10));

@@ -52,7 +52,8 @@ class Writer {
             if (!is_drawn(fault) || has_own_draws(fault)) continue;
             const bool asked = std::find(options.faults.begin(), options.faults.end(), fault) !=
                                options.faults.end();
-            const bool allowed = asked || options.faults.empty();
+            const bool allowed = (asked || options.faults.empty()) &&
+                                 (tape.place == PlaceKind::pods || !needs_a_host(fault));
             const bool live = draws_.chance(40);
             const auto weight = 1U << draws_.below(6);
             if (allowed && (live || !options.faults.empty())) weights_[i] = weight;
@@ -73,6 +74,9 @@ class Writer {
             if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
         for (const Fault fault : {Fault::abort, Fault::unhealthy, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 30)) disturbances_.push_back(fault);
+        if (tape.place == PlaceKind::pods || !options.faults.empty()) return;
+        has_power_cut_ = draws_.chance(30);
+        all_go_back_ = draws_.chance(5);
     }
 
     void write(Span begin, Span end) {
@@ -87,6 +91,8 @@ class Writer {
                 add_operation(operation, operation_draws_.between(begin, end));
         for (std::uint64_t left = agents_crash_ ? 1 + crash_draws_.below(6) : 0; left > 0; --left)
             add_crash_of_agent(begin);
+        if (has_power_cut_) add_power_cut(draws_.between(begin, end));
+        if (all_go_back_) add_rollback_of_all(begin);
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
     }
@@ -147,6 +153,25 @@ class Writer {
             static_cast<std::uint8_t>(false_report_draws_.below(std::max(tape_.replicas, 1U)));
         episode.number = static_cast<std::uint32_t>(false_report_draws_.below(kind.most + 1));
         tape_.episodes.push_back(episode);
+    }
+
+    // All machines go off at once, and each returns at a time of its own.
+    void add_power_cut(Span at) {
+        for (std::uint8_t o = 0; o < World::size; ++o)
+            tape_.episodes.push_back(
+                {.fault = Fault::hold, .one = o, .at = at, .lasts = lasting(Fault::hold)});
+    }
+
+    // The copies of the disks were not made at the same moment.
+    void add_rollback_of_all(Span begin) {
+        const Span saved_at = draws_.between(begin, end_);
+        const Span back_at = draws_.between(saved_at, end_);
+        for (std::uint8_t o = 0; o < World::size; ++o) {
+            const Span at = std::min(saved_at + draws_.between({}, seconds(10)), back_at);
+            tape_.episodes.push_back({.fault = Fault::save, .one = o, .at = at, .lasts = {}});
+            tape_.episodes.push_back(
+                {.fault = Fault::roll_back, .one = o, .at = back_at, .lasts = {}});
+        }
     }
 
     // Soon after another fault or operation, while the agents have something to do.
@@ -247,8 +272,10 @@ class Writer {
     std::array<std::uint64_t, faults_count> weights_{};
     std::uint64_t losses_left_ = 0;
     bool many_and_short_ = false;
-    bool reports_falsely_ = false;     // in this life some agent sends false reports
-    bool agents_crash_ = false;        // in this life agents crash, and their etcds run on
+    bool reports_falsely_ = false;  // in this life some agent sends false reports
+    bool agents_crash_ = false;     // in this life agents crash, and their etcds run on
+    bool has_power_cut_ = false;
+    bool all_go_back_ = false;
     std::vector<Fault> operations_;    // that a person asks for in this life
     std::vector<Fault> disturbances_;  // that follow each of them
     Span end_;
@@ -267,6 +294,7 @@ Tape draw_tape(const TapeOptions& options) {
     Draws draws(options.seed + (1ULL << 63));
     Tape tape;
     tape.seed = options.seed;
+    tape.place = options.place;
     tape.replicas = sizes[draws.below(std::size(sizes))];
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
@@ -284,6 +312,7 @@ Tape draw_tape(const TapeOptions& options) {
 Config config_of(const Tape& tape) {
     Config config;
     config.seed = tape.seed;
+    config.place = tape.place;
     config.desired = Desired{tape.replicas, tape.policy};
     config.version = tape.version;
     if (tape.quick) config.policy = quick_policy();
@@ -298,8 +327,9 @@ std::string text_of(const Tape& tape, const std::string& claim) {
     text << "claim " << claim << "\ntape\nseed " << tape.seed << "\nversion "
          << to_text(tape.version) << "\npolicy " << (tape.quick ? "quick" : "default")
          << "\nvolumes " << (tape.volumes == Retention::retain ? "retain" : "delete")
-         << (tape.backs_up ? "\nbackup on" : "") << "\nreplicas " << tape.replicas
-         << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
+         << (tape.backs_up ? "\nbackup on" : "")
+         << (tape.place == PlaceKind::servers ? "\nplace servers" : "") << "\nreplicas "
+         << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
         text << "at ";
         if (episode.command != 0)
@@ -337,6 +367,8 @@ class Reader {
             tape_.volumes = value == "delete" ? Retention::on_scale_delete : Retention::retain;
         else if (words[0] == "backup")
             tape_.backs_up = value == "on";
+        else if (words[0] == "place" && value == "servers")
+            tape_.place = PlaceKind::servers;
         else if (words[0] == "replicas") {
             tape_.replicas = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
             const bool ordered = words.size() > 2 && words[2] == "ordered";

@@ -15,6 +15,7 @@ namespace quorate::sim {
 
 struct Tape {
     std::uint64_t seed = 1;  // for delays, elections and identities
+    PlaceKind place = PlaceKind::pods;
     std::uint32_t replicas = 3;
     PodManagement policy = PodManagement::parallel;
     Version version;
@@ -33,6 +34,7 @@ struct TapeOptions {
     std::uint32_t replicas = 0;      // 0: drawn
     std::optional<Version> version;  // else drawn
     std::vector<Fault> faults;       // empty: all may be drawn
+    PlaceKind place = PlaceKind::pods;
 };
 Tape draw_tape(const TapeOptions& options);
 

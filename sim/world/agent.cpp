@@ -122,10 +122,11 @@ void Agent::start() {
     next.target = self_;
     next.guard = life_;
     next.kind = Kind::relist;
-    world_.kernel.schedule(milliseconds(5), next);
+    if (world_.has_host()) world_.kernel.schedule(milliseconds(5), next);
     next.kind = Kind::probe;
     world_.kernel.schedule(milliseconds(50), next);
     begin_peers();
+    if (!world_.has_host()) world_.servers.start(self_);
 }
 
 void Agent::leave_etcd() {
@@ -189,7 +190,7 @@ void Agent::post(Observation observation) {
 
 // What a stop means depends on the desired replicas. So they are read first, as the host does.
 void Agent::ask_to_stop(StopUrgency urgency) {
-    const bool unread = !read_store();
+    const bool unread = world_.has_host() && !read_store();
     if (unread) posted_desired_.reset();  // posted once they can be read, even if unchanged
     post(StopRequested{unread, urgency == StopUrgency::when_spared});
 }
@@ -323,6 +324,7 @@ void Agent::release(std::span<const Command> commands) {
             std::holds_alternative<AgentStarted>(seen) || state().facts.slept_at == state().now)
             journal.peers = state().facts.peers;
         if (std::holds_alternative<AgentStarted>(seen)) journal.settings = state().facts.settings;
+        journal.settings.generation = state().facts.settings.generation;
         keep_newest(journal, state().facts);
     }
     world_.faults.committed(commands.size());
@@ -364,6 +366,9 @@ void Agent::probe() {
             posted = {status, world_.kernel.now};
             post(ReplicaProbed{ordinal, status});
         }
+        if (o == self_ && !world_.has_host())
+            world_.servers.note_voter(self_, status.serves ? status.member_id : MemberId{});
+        if (!alive_) return;
         if (o != self_ || !status.answers || status.learner) continue;
         auto list = world_.cluster.members(o, Freshness::local);
         if (list && posted_list_ != list) {
@@ -382,10 +387,11 @@ void Agent::probe() {
 void Agent::renew_lease(std::uint64_t fence) {
     if (!alive_ || lease_.value != fence) return;
     const Span ttl = world_.config.policy.authority_ttl;
-    const bool reached = !frozen_ && !api_refuses();
     const Instant now = world_.kernel.now;
-    const bool ours = reached ? world_.store.renew(self_, lease_, ttl, now)
-                              : world_.store.holds(self_, lease_, now + seconds(1));
+    const bool reached = world_.has_host() && !frozen_ && !api_refuses();
+    const bool ours = !world_.has_host() ? fenced(lease_)
+                      : reached          ? world_.store.renew(self_, lease_, ttl, now)
+                                         : world_.store.holds(self_, lease_, now + seconds(1));
     if (!ours) {
         post(LeaseLost{lease_, "the lease was not renewed"});
         lease_ = Fence{};
@@ -396,6 +402,9 @@ void Agent::renew_lease(std::uint64_t fence) {
     next.target = self_;
     next.guard = fence;
     world_.kernel.schedule(Span{ttl.us / 3}, next);
+    if (!world_.has_host() && !frozen_)
+        world_.servers.submit(self_, Servers::unawaited, consensus::RenewLease{lease_},
+                              Span{ttl.us / 3});
 }
 
 void Agent::happen(const Happening& what) {

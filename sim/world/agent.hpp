@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/consensus/participant.hpp"
 #include "core/engine/engine.hpp"
 #include "sim/kernel/kernel.hpp"
 #include "sim/ports/journal.hpp"
@@ -116,6 +117,9 @@ class Agent final : private PartOfWorld,
     bool fail_over(std::uint8_t instance);
     void request_ended(CommandId id, std::variant<Done, Refused, Unknown> outcome,
                        CommandResult result);
+    // Without a host: the other agents have answered a request to the store.
+    void store_answered(consensus::RequestEnded ended);
+    bool can_sync() { return takes_records() && !medium_fails(); }
     void happen(const Happening& what);
 
     // The memory that this agent has of another replica's volume; and since when the agent has run
@@ -177,6 +181,8 @@ class Agent final : private PartOfWorld,
                 CommandResult result = Nothing{});
     void answer_after(const Waiting& waiting, Span takes);
     void await_in_vain(std::uint32_t slot);
+    bool ask_other_agents(std::uint32_t slot);
+    void lease_granted(const Waiting& waiting, Fence fence);
     bool medium_fails();
     bool may_open() const;
     bool takes_records() const;

@@ -188,7 +188,48 @@ void Agent::request_ended(CommandId id, Ended outcome, CommandResult result) {
     post(CommandEnded{id, std::move(outcome), std::move(result)});
 }
 
+// False: the command is not one for the store. The request has the number of its slot, plus one.
+bool Agent::ask_other_agents(std::uint32_t slot) {
+    const Command command = waiting_[slot].command;
+    consensus::Change change;
+    if (const auto* write = std::get_if<WriteRecord>(&command.body))
+        change = *write;
+    else if (const auto* acquire = std::get_if<AcquireLease>(&command.body))
+        change = *acquire;
+    else if (const auto* release = std::get_if<ReleaseLease>(&command.body))
+        change = *release;
+    else
+        return false;
+    waiting_[slot].free = false;
+    world_.servers.submit(self_, consensus::RequestId{slot + 1ULL}, std::move(change),
+                          until_overdue(command));
+    return true;
+}
+
+void Agent::store_answered(consensus::RequestEnded ended) {
+    const Waiting waiting = waiting_[ended.id.value - 1];
+    waiting_[ended.id.value - 1].free = true;
+    if (std::holds_alternative<Done>(ended.outcome) &&
+        std::holds_alternative<AcquireLease>(waiting.command.body))
+        return lease_granted(waiting, world_.servers.of(self_).state()->lease.fence);
+    answer(waiting, std::move(ended.outcome));
+}
+
+void Agent::lease_granted(const Waiting& waiting, Fence fence) {
+    // The adapter renews a lease only if it knows the fence, which was in the lost answer.
+    if (waiting.answer_lost) return answer(waiting, Done{});
+    lease_ = fence;
+    Happening next;
+    next.kind = Kind::renew_lease;
+    next.target = self_;
+    next.guard = fence.value;
+    world_.kernel.schedule(Span{std::get<AcquireLease>(waiting.command.body).ttl.us / 3}, next);
+    answer(waiting, Done{}, LeaseGranted{fence});
+}
+
 bool Agent::fenced(Fence fence) const {
+    if (!world_.has_host())
+        return world_.servers.of(self_).holds_lease(fence, world_.kernel.now + seconds(1));
     return world_.api_admits(self_) &&
            world_.store.holds(self_, fence, world_.kernel.now + seconds(1));
 }
@@ -299,15 +340,7 @@ struct Agent::Execute {
         if (const auto no = agent.api_refuses()) return agent.answer(waiting, *no);
         const auto fence = world.store.acquire(agent.self_, body.ttl, world.kernel.now);
         if (!fence) return refuse(Refusal::conflict, "held by another");
-        // The adapter renews a lease only if it knows the fence, which was in the lost answer.
-        if (waiting.answer_lost) return done();
-        agent.lease_ = *fence;
-        Happening next;
-        next.kind = Kind::renew_lease;
-        next.target = agent.self_;
-        next.guard = fence->value;
-        world.kernel.schedule(Span{body.ttl.us / 3}, next);
-        done(LeaseGranted{*fence});
+        agent.lease_granted(waiting, *fence);
     }
     void operator()(const ReleaseLease& body) const {
         if (const auto no = agent.api_refuses()) return agent.answer(waiting, *no);
@@ -442,9 +475,10 @@ void Agent::execute(std::uint32_t slot) {
     if (changes_membership(waiting.command.body) &&
         now() >= decided_at + membership_change_is_sent_within)
         return answer(waiting, Refused{Refusal::precondition, "the command's deadline has passed"});
-    if (rests_on_desired(waiting.command.body))
+    if (world_.has_host() && rests_on_desired(waiting.command.body))
         if (auto no = desired_moved_on()) return answer(waiting, std::move(*no));
     world_.oracles.carrying_out(self_, waiting.command);
+    if (!world_.has_host() && ask_other_agents(slot)) return;
     std::visit(Execute{*this, waiting}, waiting.command.body);
 }
 

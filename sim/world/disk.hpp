@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/ids.hpp"
+#include "core/consensus/acceptor.hpp"
 #include "core/engine/ports.hpp"
 #include "core/model/disk.hpp"
 #include "core/model/state.hpp"
@@ -143,6 +144,7 @@ struct Volume {
     std::vector<std::string> set_aside;  // the reasons, oldest first
     Journal journal;
     std::optional<StagedRestore> staged;
+    std::optional<consensus::Acceptor> acceptor;  // only without a host
 };
 
 }  // namespace quorate::sim

@@ -509,6 +509,8 @@ void Cluster::happen(const Happening& what) {
         case Kind::relist:
         case Kind::news_again:
         case Kind::name_found:
+        case Kind::consensus_message:
+        case Kind::consensus_wake:
             return;
     }
 }

@@ -72,6 +72,13 @@ class Store {
         return holder_ == by && fence_ == fence && now < expires_;
     }
     Fence fence() const { return fence_; }
+    // Without a host the agents grant the lease themselves (sim/world/servers.hpp).
+    void mirror_lease(std::optional<Ordinal> holder, Fence fence, Instant expires) {
+        holder_.reset();
+        if (holder) holder_ = static_cast<std::uint8_t>(holder->value);
+        fence_ = fence;
+        expires_ = expires;
+    }
 
   private:
     static constexpr std::uint8_t stranger = 255;

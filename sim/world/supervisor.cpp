@@ -110,7 +110,9 @@ void World::reconcile() {
     faults.delete_what_filled();
     if (host.no_set) return;  // no controller manages the pods
     disrupt();
-    const bool asks_readiness = store.desired.policy == PodManagement::ordered || host.rolling;
+    Desired desired = store.desired;
+    if (!has_host()) desired.policy = PodManagement::parallel;  // machines do not wait for others
+    const bool asks_readiness = desired.policy == PodManagement::ordered || host.rolling;
     ObservedPods observed{};
     for (std::uint8_t o = 0; o < size; ++o) {
         const Pod& pod = pods[o];
@@ -119,15 +121,22 @@ void World::reconcile() {
                        pod.phase == Pod::Phase::running && asks_readiness && ready(o),
                        pod.outdated};
     }
-    const PodActions actions = reconcile_statefulset(store.desired, observed);
+    const PodActions actions = reconcile_statefulset(desired, observed);
     for (std::uint8_t o = 0; o < size; ++o) {
         if (actions[o] == PodAction::create && !pods[o].held && may_be_made(o))
             start_pod(o, Span{});
-        if (actions[o] != PodAction::remove) continue;
+        if (actions[o] != PodAction::remove || has_yet_to_leave(o)) continue;
         if (o < store.desired.replicas && network.store_is_away()) continue;
         if (o < store.desired.replicas) faults.felt(Fault::rollout);
         terminate_pod(o, StopUrgency::when_spared);
     }
+}
+
+// A server is switched off only once its agent knows that it was removed.
+bool World::has_yet_to_leave(std::uint8_t o) const {
+    if (has_host() || o < store.desired.replicas || !agents[o]->alive()) return false;
+    const auto& known = agents[o]->state().facts.desired;
+    return known && known->includes(Ordinal{o});
 }
 
 void World::roll_out() {
@@ -135,10 +144,12 @@ void World::roll_out() {
         pod.outdated = pod.phase != Pod::Phase::absent;
 }
 
-void World::scale(std::uint32_t replicas) {
+bool World::scale(std::uint32_t replicas) {
+    if (!has_host()) return servers.scale(replicas);
     store.desired.replicas = replicas;
     store_changed();
     reconcile();
+    return true;
 }
 
 void World::set_policy(PodManagement policy) {
@@ -368,6 +379,8 @@ bool World::disarm_nospace() {
 
 std::optional<std::string> World::parked(std::uint8_t o, const std::string& holding) const {
     if (!agents[o]->alive()) return std::nullopt;
+    if (const auto why = has_host() ? std::nullopt : servers.parked(o))
+        if (why->find(holding) != std::string::npos) return why;
     for (const Parked& why : parked_causes(agents[o]->state()))
         if (why.reason.find(holding) != std::string::npos) return why.reason;
     return std::nullopt;
@@ -437,7 +450,7 @@ std::string World::why_not_steady() const {
                                        [](const auto& agent) { return agent->runs_backup(); });
     if (backups != (config.backs_up ? 1 : 0))
         return std::to_string(backups) + " agents back up the cluster";
-    return {};
+    return has_host() ? "" : servers.why_not_steady();
 }
 
 }  // namespace quorate::sim

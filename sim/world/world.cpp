@@ -42,12 +42,17 @@ Policy quick_policy() {
 World::World(Config given)
     : config(std::move(given)),
       kernel(config.seed),
+      servers(*this),
       cluster(kernel, network, volumes, *this, config.version),
       oracles(*this),
       faults(*this),
       retention_(config.volumes) {
     cluster.set_leaps(config.leaps);
     store.desired = config.desired;
+    if (!has_host()) {
+        store.desired.policy = PodManagement::ordered;  // the first server founds alone
+        servers.found();
+    }
     for (std::uint8_t o = 0; o < size; ++o) {
         agents[o].emplace(*this, o);
         volumes[o].journal.owner = o;
@@ -147,6 +152,9 @@ void World::happen(const Happening& what) {
             return show(what.target, what.guard);
         case Kind::name_found:
             return name_found(what);
+        case Kind::consensus_message:
+        case Kind::consensus_wake:
+            return servers.happen(what);
     }
 }
 
@@ -260,6 +268,7 @@ void World::promotion_asked(std::uint8_t leader, MemberId target) {
 }
 
 void World::store_changed() {
+    if (!has_host()) return;
     const std::uint64_t version = api.note(store, !host.no_set);
     for (std::uint8_t i = 0; i < Api::instances; ++i) {
         if (api.trouble.lag[i] == Span{}) {

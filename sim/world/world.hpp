@@ -24,14 +24,19 @@
 #include "sim/world/network.hpp"
 #include "sim/world/onlooker.hpp"
 #include "sim/world/parts.hpp"
+#include "sim/world/servers.hpp"
 #include "sim/world/store.hpp"
 
 namespace quorate::sim {
 
 enum class Retention : std::uint8_t { retain, on_scale_delete };
 
+// On servers no host keeps the record, and a person starts and stops the machines.
+enum class PlaceKind : std::uint8_t { pods, servers };
+
 struct Config {
     std::uint64_t seed = 1;
+    PlaceKind place = PlaceKind::pods;
     Desired desired{3, PodManagement::parallel};
     Version version{3, 5, 23};
     Policy policy;
@@ -79,7 +84,7 @@ class World final : private EtcdWatcher {
     void end_faults() { faults.end_all(); }
 
     // Single effects of faults and operators. sim/faults combines them.
-    void scale(std::uint32_t replicas);
+    bool scale(std::uint32_t replicas);  // false: on servers, no agent could be asked
     void set_policy(PodManagement policy);
     void kill_etcd(std::uint8_t o) { cluster.end(o, ExitClass::killed); }
     void kill_agent(std::uint8_t o) { agents[o]->die(); }
@@ -150,11 +155,16 @@ class World final : private EtcdWatcher {
     std::size_t bytes_held() const;  // on the heap, about; for checkpoints
 
     // For the parts of the world.
+    bool has_host() const { return config.place == PlaceKind::pods; }
+    bool reaches_store(std::uint8_t o) const {
+        return has_host() ? network.reaches_store(o) : servers.reaches_quorum(o);
+    }
+    std::optional<std::uint8_t> agent_to_ask(std::uint8_t preferred) const;
     void agent_ended(std::uint8_t o);
     void store_changed();  // the store has changed
     // The API answers this agent, even if only with "too many requests".
     bool api_admits(std::uint8_t o) const {
-        return network.reaches_store(o) && !api.trouble.forbidden[o];
+        return !has_host() || (network.reaches_store(o) && !api.trouble.forbidden[o]);
     }
     bool no_set() const { return host.no_set; }  // the number of desired replicas is unknown
     void set_journal_aside(std::uint8_t o);
@@ -172,6 +182,7 @@ class World final : private EtcdWatcher {
     std::array<Volume, Network::size> volumes;
     Store store;
     Api api;
+    Servers servers;
     Cluster cluster;
     Oracles oracles;
     Episodes faults;
@@ -212,11 +223,11 @@ class World final : private EtcdWatcher {
     void pod_starts(std::uint8_t o);
     void restart_container(std::uint8_t o);
     bool ready(std::uint8_t o);
+    bool has_yet_to_leave(std::uint8_t o) const;
     bool all_others_ready(std::uint8_t o);
     void disrupt();
 
     // operations.cpp
-    std::optional<std::uint8_t> agent_to_ask(std::uint8_t preferred) const;
     OperationId next_operation_id();
     std::string unfinished_operation() const;
 

@@ -19,6 +19,7 @@ PORTS = {
     "api": "the API server that it is connected to",
     "api_admits": "what that one says to a request",
     "config": "its settings",
+    "has_host": "the place in which it runs",
     "no_set": "whether the store has a StatefulSet",
     "names": "whether DNS answers when it asks",
     "network": "which replicas are reachable: checked before anything is posted",
@@ -32,6 +33,8 @@ CLUSTER = set(
     "add_learner alarm asks_for_passwords binary defragment end hash_answer medium members move_leader "
     "process promote read_through rebuild remove resize revision start status stop surroundings".split()
 )
+# Its own part in the consensus. What the others have accepted, and what was chosen, is not in the list.
+SERVERS = {"note_voter", "of", "start", "submit"}
 # State of the world itself, which the core never gets.
 KERNEL = {
     "agent_ended", "await_request", "claimed", "conflicts_percent", "coverage", "destructive_commands",
@@ -56,6 +59,8 @@ def is_port(path):
 def may_name(part, member):
     if part == "cluster":
         return member in CLUSTER
+    if part == "servers":
+        return member in SERVERS
     if part == "faults":
         return member in FAULTS
     return part in PORTS or part in KERNEL

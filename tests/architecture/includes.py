@@ -25,6 +25,7 @@ ARROWS = {
     "core/rules": PURE[:3],
     "core/lifecycles": PURE[:4],
     "core": PURE[:5],
+    "core/consensus": ["core/base", "core/model", "core/rules"],
     "core/wire": ["core/base", "core/model"],
     "core/engine": PURE,
     "adapters/base": ["core/base", "core/model"],
@@ -116,7 +117,7 @@ CLOCK_EXCEPTIONS = {
 
 
 def is_pure(folder):
-    return folder in PURE
+    return folder in PURE or folder == "core/consensus"
 
 
 def may_include(folder, target):

@@ -14,6 +14,7 @@ A file NAME.mutants holds entries of this form, with a blank line between them:
     scenario repair/a-wiped-replica.scn     run before any seed; may be repeated
     boundaries wiped-follower agent-dies    a reference and a fault: all of its cases, before any seed
     seeds    200                            budget, first seed is 1
+    place    servers                        the seeds give lives without a host
     canary   another-mutant S1              the mistake is in an oracle: with it, S1 no longer reports this
     equivalent why nothing distinguishes it from the right code
     edit     core/rules/membership_plan.cpp
@@ -31,7 +32,7 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-ONCE = ("mutant", "mistake", "seeds", "canary", "equivalent")
+ONCE = ("mutant", "mistake", "seeds", "place", "canary", "equivalent")
 NAME = re.compile(r"[a-z0-9]+(-[a-z0-9]+)*\Z")
 
 
@@ -119,6 +120,8 @@ def check(mutants):
             raise Wrong(f"{mutant.where}: killed by what, by which canary, or why equivalent?")
         if not mutant.words.get("seeds", "0").isdigit():
             raise Wrong(f"{mutant.where}: seeds wants a number")
+        if mutant.words.get("place", "servers") != "servers":
+            raise Wrong(f"{mutant.where}: the only place to name is servers")
         for edit in mutant.edits:
             if "MUTATED" not in edit.replace:
                 raise Wrong(f"{mutant.where}: an edit without MUTATED is live in every life")
@@ -154,7 +157,8 @@ def row(mutant):
     lists = ("{" + ", ".join(map(quoted, one)) + "}" for one in (mutant.killed, mutant.scenarios, mutant.boundaries))
     canary, detector = (mutant.words.get("canary", "").split() + ["", ""])[:2]
     words = (mutant.name, mutant.words["mistake"], mutant.words.get("equivalent", ""), canary, detector)
-    return f"    {{{', '.join(map(quoted, words))}, {', '.join(lists)}, {mutant.words.get('seeds', '0')}}},\n"
+    seeds = [mutant.words.get("seeds", "0"), "true" if "place" in mutant.words else "false"]
+    return f"    {{{', '.join([*map(quoted, words), *lists, *seeds])}}},\n"
 
 
 def main():

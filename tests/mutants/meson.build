@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by a run of suite `mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -11,7 +11,8 @@ mutated_core = [
   'core/lifecycles/volume.cpp', 'core/rules/content.cpp', 'core/rules/identity.cpp', 'core/rules/intent.cpp', 'core/rules/looking.cpp',
   'core/rules/membership_plan.cpp', 'core/rules/readiness.cpp', 'core/rules/record_edits.cpp', 'core/rules/recovery_plan.cpp',
   'core/rules/volume_table.cpp', 'core/step.cpp',
-  'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp']
+  'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp',
+  'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',
@@ -33,10 +34,13 @@ mutants = custom_target('mutants',
 
 core_copies = []
 lifecycle_copies = []
+consensus_copies = []
 sim_copies = []
 foreach i : range(mutated_core.length())
   if mutated_core[i].startswith('core/lifecycles/')
     lifecycle_copies += mutants[1 + i]
+  elif mutated_core[i].startswith('core/consensus/')
+    consensus_copies += mutants[1 + i]
   else
     core_copies += mutants[1 + i]
   endif
@@ -56,12 +60,14 @@ core_mutated = static_library('core_mutated', core_copies,
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: boost, cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS'],
   build_by_default: false)
+consensus_mutated = static_library('consensus_mutated', consensus_copies, include_directories: root,
+  override_options: together, cpp_args: ['-fno-exceptions', together_args], build_by_default: false)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,
   override_options: together, cpp_args: together_args, build_by_default: false)
 
 # link_whole: only code that is not mutated comes from the product's own libraries.
 quorate_mutants = executable('quorate-mutants', 'main.cpp', 'runner.cpp', mutants[0],
-  include_directories: root, link_whole: [core_mutated, lifecycles_mutated, sim_mutated], link_with: sim_lib,
+  include_directories: root, link_whole: [core_mutated, lifecycles_mutated, consensus_mutated, sim_mutated], link_with: sim_lib,
   build_by_default: false)
 
 test('mutants', quorate_mutants,

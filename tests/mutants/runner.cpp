@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <sstream>
+#include <string_view>
 
 #include "sim/enumerate/enumerate.hpp"
 #include "sim/run/run.hpp"
@@ -71,9 +72,21 @@ std::vector<Detected> detections_of(const sim::RunVerdict& verdict) {
     return detected;
 }
 
-std::vector<Detected> live_seed(std::uint64_t seed, bool twice, sim::OracleCounts& counts) {
+constexpr std::string_view on_servers = " on servers";
+
+bool by_seed(const std::string& where) { return where.starts_with("seed "); }
+std::string name_of_life(std::uint64_t seed, bool is_on_servers) {
+    return "seed " + std::to_string(seed) + std::string(is_on_servers ? on_servers : "");
+}
+sim::RunOptions options_of(const std::string& where) {
     sim::RunOptions options;
-    options.seed = seed;
+    options.seed = std::stoull(where.substr(std::string("seed ").size()));
+    if (where.ends_with(on_servers)) options.place = sim::PlaceKind::servers;
+    return options;
+}
+
+std::vector<Detected> live_seed(const std::string& where, bool twice, sim::OracleCounts& counts) {
+    const sim::RunOptions options = options_of(where);
     const sim::RunVerdict verdict = sim::run_seed(options);
     sim::add(counts, verdict.counts);
     std::vector<Detected> detected = detections_of(verdict);
@@ -144,11 +157,6 @@ bool live_boundaries(const std::string& said, const Search& how, Listener& liste
     return false;
 }
 
-bool by_seed(const std::string& where) { return where.rfind("seed ", 0) == 0; }
-std::uint64_t seed_of(const std::string& where) {
-    return std::stoull(where.substr(std::string("seed ").size()));
-}
-
 // "wiped-follower: command 57 AddLearner of replica 0, in-flight, agent-dies"; nullopt: the
 // enumeration no longer has this case.
 std::optional<sim::Tape> boundary_case(const std::string& where, const Search& how) {
@@ -169,7 +177,7 @@ std::optional<sim::Tape> boundary_case(const std::string& where, const Search& h
 // The findings of a life that is named as in Death::where; none if it no longer exists.
 std::vector<Detected> live_again(const std::string& where, bool twice, const Search& how) {
     sim::OracleCounts counts;
-    if (by_seed(where)) return live_seed(seed_of(where), twice, counts);
+    if (by_seed(where)) return live_seed(where, twice, counts);
     if (where.ends_with(".scn")) return live_scenario(how.scenarios + "/" + where);
     const auto tape = boundary_case(where, how);
     return tape ? detections_of(sim::run_tape(*tape)) : std::vector<Detected>{};
@@ -181,7 +189,7 @@ sim::OracleCounts counts_of_the_right_code(std::uint64_t seeds, const Search& ho
     std::fill(std::begin(live), std::end(live), false);
     sim::OracleCounts counts;
     for (std::uint64_t i = 0; i < seeds; ++i)
-        live_seed(how.first_seed + i, false, counts);
+        live_seed(name_of_life(how.first_seed + i, false), false, counts);
     std::copy(switched_on.begin(), switched_on.end(), std::begin(live));
     return counts;
 }
@@ -201,10 +209,10 @@ void live_all(const Mutant& mutant, const Search& how, Left& left) {
     sim::OracleCounts counts;
     const bool twice = listener.wants("DETERMINISM");
     for (std::uint64_t i = 0; i < mutant.seeds; ++i) {
-        const std::uint64_t seed = how.first_seed + i;
-        keep(left.where, "seed " + std::to_string(seed));
+        const std::string life = name_of_life(how.first_seed + i, mutant.on_servers);
+        keep(left.where, life);
         left.seeds = i + 1;
-        if (listener.enough(live_seed(seed, twice, counts))) return;
+        if (listener.enough(live_seed(life, twice, counts))) return;
     }
     if (mutant.seeds == 0 || !listener.wants("VACUITY")) return;
     keep(left.where, std::to_string(mutant.seeds) + " seeds");
@@ -254,9 +262,7 @@ std::string tape_heading(const Left& left) {
 
 // The mistake is still switched on, so the reducer's lives have it too. The result is a scenario.
 void reduce(Left& left) {
-    sim::RunOptions options;
-    options.seed = seed_of(left.where);
-    const sim::Tape tape = sim::draw_tape(options);
+    const sim::Tape tape = sim::draw_tape(options_of(left.where));
     const std::clock_t begin = std::clock();
     const auto shrunk = sim::shrink(tape, {});
     if (!shrunk) return;

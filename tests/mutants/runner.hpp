@@ -19,6 +19,7 @@ struct Mutant {
     std::vector<std::string> scenarios;
     std::vector<std::string> boundaries;  // "wiped-follower agent-dies": reference and fault
     std::uint64_t seeds = 0;
+    bool on_servers = false;              // its seeds give lives without a host
     std::vector<std::string> known = {};  // lives that killed it before; they run first
 };
 
@@ -37,7 +38,7 @@ struct Reduced {
 struct Death {
     bool killed = false;
     std::string id;           // of the property that reported it
-    std::string where;        // "seed 17", "repair/a.scn", a case of its boundaries
+    std::string where;        // "seed 17", "seed 17 on servers", "repair/a.scn", a boundary case
     std::string what;         // the text of the report
     std::string others;       // ids that reported something but are not named for this mutant
     std::uint64_t seeds = 0;  // searched, the last one included; 0: a known life killed it

@@ -27,6 +27,9 @@ test('sim', sim_tests, args: '--gtest_filter=-Lives.*:LongLives.*:' + boundaries
 test('sim_backups', executable('sim_backups', 'sim_backup_test.cpp',
   include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: 'property', timeout: 900)
 
+test('sim_servers', executable('sim_servers', 'sim_servers_test.cpp',
+  include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: 'property', timeout: 900)
+
 # Only useful together with another build, which --long makes.
 test('sim_digests', executable('sim_digests', 'sim_digests.cpp',
   include_directories: root, link_with: sim_lib, dependencies: gtest_main_optimized),
@@ -82,10 +85,11 @@ test('reader_laws', executable('reader_laws', 'main.cpp', 'reader_laws.cpp',
   dependencies: [gtest, rapidcheck, dependency('nlohmann_json', include_type: 'system'),
     yaml]), suite: ['property', 'watched'], timeout: 300)
 
-# Each case writes a database and compresses it.
+# Each case writes a database and compresses it. One thread makes all of its syncs, so delaying them shows no
+# race, and would take more than an hour.
 if get_option('product')
   test('backup_laws', executable('backup_laws', 'main.cpp', 'backup_laws.cpp',
     include_directories: root, override_options: together, link_with: adapters_backup,
     dependencies: [gtest, rapidcheck, json]),
-    env: {'QUORATE_LAW_CASES': '5000'}, suite: 'property', timeout: 300)
+    env: {'QUORATE_LAW_CASES': '5000', 'LD_PRELOAD': ''}, suite: 'property', timeout: 300)
 endif

@@ -23,6 +23,9 @@ test('core', executable('core_test',
   'core/rules/adoption_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
+test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
+  include_directories: root, link_with: core_consensus, dependencies: gtest_main), suite: ['unit', 'watched'])
+
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',
   include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
 

@@ -46,6 +46,7 @@ struct Asked {
     std::string reference = "scenarios/reference";
     bool pairs = false;
     bool cells = false;
+    bool servers = false;
     std::uint32_t replicas = 0;
     bool trace = false;
     bool story = false;
@@ -72,6 +73,7 @@ std::optional<sim::RunOptions> options_of(const Asked& asked) {
     sim::RunOptions options;
     options.seed = asked.seed;
     options.replicas = asked.replicas;
+    if (asked.servers) options.place = sim::PlaceKind::servers;
     const auto no = [](const std::string& why) {
         fail(Exit::usage, why);
         return std::nullopt;
@@ -421,6 +423,8 @@ void add_sim_verbs(const Verb& program) {
         of.add_option("--etcd", asked->etcd,
                       "3.4, 3.5, 3.6 or 3.7; default: derived from the seed");
         of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
+        of.add_flag("--servers", asked->servers,
+                    "no host keeps the record; the agents agree on it");
     };
     const auto add_which = [&](const Verb& of) {
         of.add_option("--seed", asked->seed,

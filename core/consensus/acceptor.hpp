@@ -1,0 +1,45 @@
+// An acceptor is the part of the consensus that an agent keeps on its volume. Every agent has one,
+// but only those that a proposal names count towards its quorum.
+#pragma once
+
+#include <optional>
+
+#include "core/consensus/proposal.hpp"
+
+namespace quorate::consensus {
+
+struct Acceptor {
+    AcceptorName name;
+    Ballot promised;  // it accepts no proposal of a lower ballot
+    std::optional<Proposal> accepted;
+    bool operator==(const Acceptor&) const = default;
+};
+
+// The acceptor of the first replica of a new cluster. It is a quorum by itself.
+Acceptor founding_acceptor(AcceptorName name, Desired desired);
+
+// Each of these returns whether the acceptor has changed. Then it must be synced before any other
+// agent learns of it.
+bool promise(Acceptor& acceptor, Ballot ballot);
+bool accept(Acceptor& acceptor, const Proposal& proposal);
+// Keeps a proposal that a quorum has chosen, whatever was promised since.
+bool keep_chosen(Acceptor& acceptor, const Proposal& chosen);
+
+// `agreeing` includes more than half of `set`.
+bool is_majority(const AcceptorSet& agreeing, const AcceptorSet& set);
+// `agreeing` includes a majority of the proposal's acceptors, and of its former ones if it has any.
+bool is_quorum(const AcceptorSet& agreeing, const Proposal& proposal);
+
+// The agent that writes.
+struct Writer {
+    AcceptorName name;
+    MemberId voter;  // its member, while that serves; 0: it does not
+};
+
+// The acceptors that `state` should have: the desired replicas whose members vote. So the record
+// can be written whenever etcd has a quorum, and a learner that fails stops neither. Any writer
+// drops an acceptor, but only an agent itself adds its own. Never empty.
+AcceptorSet wanted_acceptors(const AcceptorSet& current, const SharedState& state,
+                             const Writer& writer);
+
+}  // namespace quorate::consensus

@@ -1,0 +1,58 @@
+#include "core/consensus/change.hpp"
+
+namespace quorate::consensus {
+namespace {
+
+struct Apply {
+    const Asker& asker;
+    SharedState& state;
+
+    std::optional<Refused> operator()(const Read&) const { return std::nullopt; }
+    std::optional<Refused> operator()(const WriteRecord& write) const {
+        // An earlier attempt was interrupted, and another agent has finished it.
+        if (state.record == write.record) return std::nullopt;
+        const RecordRevision current = state.record ? state.record->revision : RecordRevision{};
+        const bool is_overtaken = write.fence.value != 0 && write.fence < state.lease.fence;
+        if (is_overtaken || write.expected != current)
+            return Refused{Refusal::conflict, "the cluster record has changed"};
+        state.record = write.record;
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const AcquireLease& acquire) const {
+        StoredLease& lease = state.lease;
+        if (lease.holder && lease.holder != asker.replica && !asker.lease_has_expired)
+            return Refused{Refusal::conflict, "another agent holds the lease"};
+        lease = {asker.replica, Fence{lease.fence.value + 1}, acquire.ttl, 0};
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const RenewLease& renew) const {
+        if (!holds(renew.fence))
+            return Refused{Refusal::conflict, "another agent has taken the lease"};
+        ++state.lease.renewals;
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const ReleaseLease& release) const {
+        if (holds(release.fence)) state.lease.holder.reset();
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const SetDesired& set) const {
+        state.desired = set.desired;
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const TakeOver&) const {
+        return Refused{Refusal::precondition, "a majority of the agents answers"};
+    }
+
+  private:
+    bool holds(Fence fence) const {
+        return state.lease.holder == asker.replica && state.lease.fence == fence;
+    }
+};
+
+}  // namespace
+
+std::optional<Refused> apply(const Change& change, const Asker& asker, SharedState& state) {
+    return std::visit(Apply{asker, state}, change);
+}
+
+}  // namespace quorate::consensus

@@ -1,0 +1,41 @@
+// The changes that an agent can ask of the shared state, and what each does to it. They follow the
+// rules of the stores that a host keeps (adapters/ports/record_store.hpp).
+#pragma once
+
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "core/consensus/proposal.hpp"
+#include "core/model/command.hpp"
+#include "core/model/outcome.hpp"
+
+namespace quorate::consensus {
+
+// Changes nothing. Afterwards the agent knows every write that had ended before.
+struct Read {};
+struct RenewLease {
+    Fence fence;
+};
+struct SetDesired {
+    Desired desired;
+};
+// A person vouches that the acceptors of these replicas are lost for good, and the others go on
+// without them. Writes that only the lost ones had are gone. It is refused unless `lost` is exactly
+// the acceptors that are silent, and the others are no quorum.
+struct TakeOver {
+    std::vector<Ordinal> lost;  // sorted
+};
+
+using Change =
+    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired, TakeOver>;
+
+struct Asker {
+    Ordinal replica;
+    bool lease_has_expired = false;  // this agent has seen it unchanged for its ttl
+};
+
+// Applies the change to a state that a quorum has reported. With a refusal, `state` is unchanged.
+std::optional<Refused> apply(const Change& change, const Asker& asker, SharedState& state);
+
+}  // namespace quorate::consensus

@@ -1,0 +1,69 @@
+// What agents agree on where no host keeps it for them: the desired replicas, the cluster record
+// and the lease. Together these are one value, and each write proposes the whole of it
+// (docs/development/decisions/record-without-a-host.md).
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/base/ids.hpp"
+#include "core/base/instant.hpp"
+#include "core/model/policy.hpp"
+#include "core/model/record.hpp"
+
+namespace quorate::consensus {
+
+// The lease has no end, because clocks differ. It is free for an agent that has seen it unchanged
+// for `ttl`.
+struct StoredLease {
+    std::optional<Ordinal> holder;
+    Fence fence;
+    Span ttl;
+    std::uint64_t renewals = 0;
+    bool operator==(const StoredLease&) const = default;
+};
+
+struct SharedState {
+    Desired desired;
+    std::optional<ClusterRecord> record;
+    StoredLease lease;
+    bool operator==(const SharedState&) const = default;
+};
+
+// Random, and drawn when a volume is first used. A wiped volume has forgotten its promises, and
+// with another id it is not taken for the acceptor that made them.
+using AcceptorId = Strong<struct AcceptorIdTag, std::uint64_t>;
+
+struct AcceptorName {
+    Ordinal replica;
+    AcceptorId id;
+    auto operator<=>(const AcceptorName&) const = default;
+};
+using AcceptorSet = std::vector<AcceptorName>;  // sorted
+
+struct Ballot {
+    std::uint64_t round = 0;
+    std::uint64_t proposer = 0;  // random for each life of an agent, so no ballot is used twice
+    auto operator<=>(const Ballot&) const = default;
+};
+
+// The order of proposals. One that ranks higher continues each lower one that was chosen, unless a
+// takeover lies between them.
+struct Rank {
+    std::uint64_t takeovers = 0;  // how often a person has given up a majority of the acceptors
+    Ballot ballot;
+    std::uint64_t index = 0;  // one more than that of the proposal that it continues
+    auto operator<=>(const Rank&) const = default;
+};
+
+struct Proposal {
+    Rank rank;
+    AcceptorSet acceptors;
+    AcceptorSet former;  // not empty: the acceptors change, and both sets must agree
+    SharedState state;
+    bool operator==(const Proposal&) const = default;
+};
+
+}  // namespace quorate::consensus

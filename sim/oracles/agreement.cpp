@@ -1,0 +1,43 @@
+#include "sim/oracles/agreement.hpp"
+
+#include <string>
+
+#include "sim/world/world.hpp"
+
+namespace quorate::sim {
+
+Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) {
+    return {acceptor.promised, acceptor.accepted ? acceptor.accepted->rank : consensus::Rank{}};
+}
+
+void Agreement::loaded(const consensus::Acceptor& acceptor) {
+    acceptor_was_rolled_back_ |= progress_of(acceptor) < synced_[acceptor.name.id];
+}
+
+void Agreement::synced(const consensus::Acceptor& acceptor) {
+    synced_[acceptor.name.id] = progress_of(acceptor);
+}
+
+// S26: a round continues every proposal that was chosen before it began, and no two states are
+// chosen with one index. A volume that was rolled back has forgotten its promises, and a takeover
+// gives up what only the lost acceptors had. Then the record may go back as a host's does, and the
+// other promises must hold all the same.
+bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
+    ++findings_.counts.proposals;
+    const std::uint64_t index = proposal.rank.index;
+    const bool is_rival = index == newest_.rank.index && proposal.state != newest_.state;
+    const bool is_takeover = proposal.rank.takeovers != newest_.rank.takeovers;
+    const bool loses = index <= index_before_round_[o] || is_rival;
+    if (!loses && index <= newest_.rank.index && !is_takeover) return false;
+    if (loses && !acceptor_was_rolled_back_ && !is_takeover)
+        findings_.report("S26", name(o) + " has proposal " + std::to_string(index) +
+                                    " chosen, which does not continue proposal " +
+                                    std::to_string(newest_.rank.index));
+    findings_.counts.takeovers += is_takeover ? 1 : 0;
+    went_back_ = loses && proposal.state.record != newest_.state.record;
+    if (loses) index_before_round_.fill(0);
+    newest_ = proposal;
+    return true;
+}
+
+}  // namespace quorate::sim

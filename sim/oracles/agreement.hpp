@@ -1,0 +1,39 @@
+// Checks the consensus of agents that have no host: S26.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "core/consensus/acceptor.hpp"
+#include "sim/oracles/findings.hpp"
+#include "sim/world/network.hpp"
+#include "sim/world/parts.hpp"
+
+namespace quorate::sim {
+
+class Agreement : private PartOfOracles {
+  public:
+    Agreement(World& world, Findings& findings) : PartOfOracles(world, findings) {}
+
+    void loaded(const consensus::Acceptor& acceptor);  // an agent starts with it
+    void synced(const consensus::Acceptor& acceptor);
+    void round_begins(std::uint8_t o) { index_before_round_[o] = newest_.rank.index; }
+    // The round of this agent has ended with a quorum. False: a later proposal was chosen first.
+    bool chosen(std::uint8_t o, const consensus::Proposal& proposal);
+    // The last proposal for which chosen() returned true lacks a write that was chosen before it.
+    bool went_back() const { return went_back_; }
+
+  private:
+    using Progress = std::pair<consensus::Ballot, consensus::Rank>;  // promised and accepted
+    static Progress progress_of(const consensus::Acceptor& acceptor);
+
+    consensus::Proposal newest_;
+    std::array<std::uint64_t, Network::size> index_before_round_{};
+    std::map<consensus::AcceptorId, Progress> synced_;
+    bool acceptor_was_rolled_back_ = false;
+    bool went_back_ = false;
+};
+
+}  // namespace quorate::sim

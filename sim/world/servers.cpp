@@ -1,0 +1,220 @@
+#include "sim/world/servers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/world/world.hpp"
+
+namespace quorate::sim {
+namespace {
+
+consensus::AcceptorName new_acceptor_of(std::uint8_t o, Streams& streams) {
+    return {Ordinal{o}, consensus::AcceptorId{streams.draw(o, Purpose::consensus)}};
+}
+
+}  // namespace
+
+void Servers::found() {
+    world_.volumes[0].acceptor = consensus::founding_acceptor(
+        new_acceptor_of(0, world_.kernel.streams), world_.store.desired);
+    newest_ = *world_.volumes[0].acceptor->accepted;
+}
+
+void Servers::start(std::uint8_t o) {
+    Streams& streams = world_.kernel.streams;
+    std::optional<consensus::Acceptor>& stored = world_.volumes[o].acceptor;
+    if (!stored || stored->name.replica != Ordinal{o})
+        stored = consensus::Acceptor{new_acceptor_of(o, streams), {}, {}};
+    world_.oracles.agreement().loaded(*stored);
+    Server& server = servers_[o];
+    server.participant.emplace(*stored, streams.draw(o, Purpose::consensus), world_.kernel.now);
+    server.shown.reset();
+    server.wake_at = Instant{};
+    carry_out(o, server.participant->wake(world_.kernel.now));
+}
+
+void Servers::submit(std::uint8_t o, consensus::RequestId id, consensus::Change change,
+                     Span within) {
+    const Instant now = world_.kernel.now;
+    carry_out(o, servers_[o].participant->submit({id, std::move(change), now + within}, now));
+}
+
+void Servers::note_voter(std::uint8_t o, MemberId voter) {
+    servers_[o].participant->note_voter(voter);
+    carry_out(o, servers_[o].participant->wake(world_.kernel.now));
+}
+
+void Servers::happen(const Happening& what) {
+    const std::uint8_t o = what.target;
+    const Agent& agent = *world_.agents[o];
+    if (agent.alive() && agent.frozen()) return world_.kernel.schedule(milliseconds(100), what);
+    if (what.kind == Kind::consensus_message) return deliver(what);
+    if (agent.alive() && what.guard == servers_[o].wake_guard)
+        carry_out(o, servers_[o].participant->wake(world_.kernel.now));
+}
+
+void Servers::deliver(const Happening& what) {
+    const std::uint8_t o = what.target;
+    Letter& letter = letters_[what.payload];
+    letter.free = true;
+    if (!world_.agents[o]->alive() || !world_.network.linked(letter.from, o)) return;
+    carry_out(o, servers_[o].participant->receive(Ordinal{letter.from}, letter.message,
+                                                  world_.kernel.now));
+}
+
+void Servers::carry_out(std::uint8_t o, consensus::Ready ready) {
+    if (ready.must_sync && !sync(o)) return world_.agents[o]->die();
+    for (const consensus::Envelope& envelope : ready.messages) {
+        if (envelope.to) {
+            send(o, static_cast<std::uint8_t>(envelope.to->value), envelope.message);
+            continue;
+        }
+        if (std::holds_alternative<consensus::Prepare>(envelope.message))
+            world_.oracles.agreement().round_begins(o);
+        if (const auto* chosen = std::get_if<consensus::Chosen>(&envelope.message))
+            if (world_.oracles.agreement().chosen(o, chosen->proposal)) mirror(chosen->proposal);
+        for (std::uint8_t to = 0; to < Network::size; ++to)
+            if (to != o) send(o, to, envelope.message);
+    }
+    show(o);
+    for (consensus::RequestEnded& ended : ready.ended)
+        if (ended.id != unawaited) world_.agents[o]->store_answered(std::move(ended));
+    Server& server = servers_[o];
+    const Instant at = server.participant->wake_at();
+    if (at == std::exchange(server.wake_at, at)) return;
+    Happening wake;
+    wake.kind = Kind::consensus_wake;
+    wake.target = o;
+    wake.guard = ++server.wake_guard;
+    world_.kernel.schedule(at - world_.kernel.now, wake);
+}
+
+bool Servers::sync(std::uint8_t o) {
+    if (!world_.agents[o]->can_sync()) return false;
+    world_.volumes[o].acceptor = of(o).acceptor();
+    world_.oracles.agreement().synced(of(o).acceptor());
+    return true;
+}
+
+// Harsher than TCP: each message is lost, delayed or repeated by itself.
+void Servers::send(std::uint8_t from, std::uint8_t to, const consensus::Message& message) {
+    if (!world_.agents[to]->alive() || !world_.network.linked(from, to)) return;
+    Streams& streams = world_.kernel.streams;
+    const Network::Weather& weather = world_.network.weather;
+    if (streams.chance(from, Purpose::consensus, weather.lost)) return;
+    const Span most = milliseconds(5) + weather.later + world_.cluster.medium(from).slow;
+    for (int left = streams.chance(from, Purpose::consensus, weather.twice) ? 2 : 1; left > 0;
+         --left) {
+        auto letter = std::ranges::find(letters_, true, &Letter::free);
+        if (letter == letters_.end()) letter = letters_.emplace(letter);
+        letter->message = message;
+        letter->from = from;
+        letter->free = false;
+        Happening arrives;
+        arrives.kind = Kind::consensus_message;
+        arrives.target = to;
+        arrives.payload = static_cast<std::uint32_t>(letter - letters_.begin());
+        world_.kernel.schedule(streams.between(from, Purpose::consensus, milliseconds(1), most),
+                               arrives);
+    }
+}
+
+void Servers::show(std::uint8_t o) {
+    const consensus::SharedState* state = of(o).state();
+    std::optional<consensus::SharedState>& shown = servers_[o].shown;
+    if (state == nullptr || shown == *state) return;
+    Agent& agent = *world_.agents[o];
+    if (!shown || shown->desired != state->desired) agent.post(DesiredSeen{state->desired});
+    if (!shown || shown->record != state->record) agent.post(RecordSeen{state->record, {}});
+    shown = *state;
+}
+
+void Servers::mirror(const consensus::Proposal& chosen) {
+    const consensus::SharedState before = std::exchange(newest_, chosen).state;
+    const consensus::SharedState& state = chosen.state;
+    world_.store.desired = state.desired;
+    world_.store.record = state.record;
+    if (state.lease != before.lease)
+        world_.store.mirror_lease(state.lease.holder, state.lease.fence,
+                                  world_.kernel.now + state.lease.ttl);
+    if (world_.oracles.agreement().went_back()) world_.oracles.record_changed();
+    if (state.record && state.record != before.record) world_.oracles.recorded(*state.record);
+}
+
+// A person never removes the last server.
+bool Servers::scale(std::uint32_t replicas) {
+    const auto agent = world_.agent_to_ask(0);
+    if (!agent || replicas == 0) return false;
+    submit(*agent, unawaited, consensus::SetDesired{{replicas, world_.store.desired.policy}},
+           world_.config.policy.command_deadline);
+    return true;
+}
+
+// The agent with the highest proposal knows best which acceptors there are.
+bool Servers::take_over() {
+    std::optional<std::uint8_t> best;
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
+        const Agent& agent = *world_.agents[o];
+        if (!agent.alive() || agent.frozen() || of(o).missing().empty()) continue;
+        if (!best || of(*best).acceptor().accepted->rank < of(o).acceptor().accepted->rank)
+            best = o;
+    }
+    if (best) submit(*best, unawaited, consensus::TakeOver{of(*best).missing()}, seconds(30));
+    return best.has_value();
+}
+
+bool Servers::is_on_its_volume(const consensus::AcceptorName& name) const {
+    const auto& stored = world_.volumes[name.replica.value].acceptor;
+    return stored && stored->name == name;
+}
+
+bool Servers::reaches_quorum(std::uint8_t o) const {
+    consensus::AcceptorSet reached = newest_.acceptors;
+    std::erase_if(reached, [&](const consensus::AcceptorName& name) {
+        const auto other = static_cast<std::uint8_t>(name.replica.value);
+        const Agent& agent = *world_.agents[other];
+        return !is_on_its_volume(name) || !agent.alive() || agent.frozen() ||
+               !world_.network.linked(o, other);
+    });
+    return consensus::is_majority(reached, newest_.acceptors);
+}
+
+bool Servers::knows_the_newest(std::uint8_t o) const { return servers_[o].shown == newest_.state; }
+
+// A change of the acceptors that was left unfinished needs the new ones as well.
+bool Servers::has_lost_its_quorum() const {
+    consensus::AcceptorSet left;
+    const consensus::Proposal* highest = nullptr;
+    for (std::uint8_t o = 0; o < world_.store.desired.replicas; ++o) {
+        const auto& stored = world_.volumes[o].acceptor;
+        if (!stored || stored->name.replica != Ordinal{o}) continue;
+        left.push_back(stored->name);
+        if (stored->accepted && (highest == nullptr || highest->rank < stored->accepted->rank))
+            highest = &*stored->accepted;
+    }
+    return highest == nullptr || !consensus::is_quorum(left, *highest);
+}
+
+// L1: in the end the record survives as many failures as etcd does.
+std::string Servers::why_not_steady() const {
+    const std::uint32_t wanted = world_.store.desired.replicas;
+    const consensus::AcceptorSet& acceptors = newest_.acceptors;
+    if (acceptors.size() != wanted)
+        return std::to_string(acceptors.size()) + " acceptors, " + std::to_string(wanted) +
+               " desired";
+    for (const consensus::AcceptorName& acceptor : acceptors)
+        if (acceptor.replica.value >= wanted || !is_on_its_volume(acceptor))
+            return "an acceptor is on no desired volume";
+    return {};
+}
+
+std::optional<std::string> Servers::parked(std::uint8_t o) const {
+    if (!of(o).acceptor().accepted) return "no agent that answers knows the cluster";
+    if (of(o).missing().empty()) return std::nullopt;
+    std::string text = "the record cannot be written without the acceptors of replicas";
+    for (const Ordinal replica : of(o).missing())
+        text += " " + std::to_string(replica.value);
+    return text;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,28 @@
+// Lives of servers: no host keeps the record, and the same promises hold.
+#include <gtest/gtest.h>
+
+#include "sim/run/run.hpp"
+#include "tests/support/environment.hpp"
+
+namespace quorate::sim {
+namespace {
+
+TEST(ServerLives, KeepTheInvariantsAndSettle) {
+    const std::uint64_t lives = test::variable("QUORATE_LONG").empty() ? 100 : 10'000;
+    std::uint64_t proposals = 0;
+    std::uint64_t takeovers = 0;
+    for (std::uint64_t seed = 1; seed <= lives; ++seed) {
+        RunOptions options;
+        options.seed = seed;
+        options.place = PlaceKind::servers;
+        const RunVerdict verdict = run_seed(options);
+        EXPECT_TRUE(verdict.good()) << "--servers --seed " << seed << ": " << verdict.what;
+        proposals += verdict.counts.proposals;
+        takeovers += verdict.counts.takeovers;
+    }
+    EXPECT_GT(proposals, lives * 20);
+    EXPECT_GT(takeovers, 0U);
+}
+
+}  // namespace
+}  // namespace quorate::sim

@@ -1,0 +1,242 @@
+// Five participants on a network that the test controls, message by message. The simulator runs
+// them under whole clusters; here the orders of messages are far more hostile, and acceptors change
+// often.
+#include "core/consensus/participant.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "core/base/mix.hpp"
+
+namespace quorate::consensus {
+namespace {
+
+using Outcome = std::variant<Done, Refused, Unknown>;
+
+class Group {
+  public:
+    static constexpr std::uint32_t size = 5;
+
+    explicit Group(std::uint64_t seed = 1) : seed_(seed) {
+        for (std::uint32_t o = 0; o < size; ++o)
+            wipe(o);
+        synced_[0] = founding_acceptor(synced_[0].name, Desired{size});
+        restart(0);
+    }
+
+    std::uint64_t below(std::uint64_t bound) { return mix(seed_, ++draws_) % bound; }
+    const Participant& at(std::uint32_t o) const { return participants_.at(o); }
+
+    void restart(std::uint32_t o) {
+        Participant fresh(synced_[o], below(UINT64_MAX), now);
+        fresh.note_voter(MemberId{o + 1});
+        participants_.insert_or_assign(o, std::move(fresh));
+    }
+    void wipe(std::uint32_t o) {
+        synced_[o] = Acceptor{{Ordinal{o}, AcceptorId{below(UINT64_MAX)}}, {}, {}};
+        restart(o);
+    }
+    RequestId submit(std::uint32_t o, Change change) {
+        const RequestId id{++requests_};
+        carry_out(o, participants_.at(o).submit({id, std::move(change), now + seconds(10)}, now));
+        return id;
+    }
+    // The record that `o` knows, with one more mark in its token, and a member on each replica
+    // whose bit is set.
+    WriteRecord next_record(std::uint32_t o, std::uint64_t members) {
+        ClusterRecord record = at(o).state()->record.value_or(ClusterRecord{});
+        const RecordRevision expected = record.revision;
+        ++record.revision.value;
+        record.token += std::to_string(below(1'000'000)) + ",";
+        for (std::uint32_t other = 0; other < size; ++other) {
+            ReplicaEntry& entry = record.replicas[Ordinal{other}];
+            entry.member_id = MemberId{other + 1};
+            entry.claim =
+                (members >> other & 1) != 0 ? VolumeClaim::holding : VolumeClaim::expelled;
+        }
+        return {expected, record, {}};
+    }
+
+    void pass(Span span) {
+        now = now + span;
+        for (auto& [o, participant] : participants_)
+            if (participant.wake_at() <= now) carry_out(o, participant.wake(now));
+    }
+    // Takes a message off the network, and delivers it so often.
+    void deliver(std::size_t index, int times) {
+        const InFlight taken = std::move(in_flight[index]);
+        in_flight.erase(in_flight.begin() + static_cast<std::ptrdiff_t>(index));
+        for (; times > 0 && (cut_off >> taken.from & 1) == (cut_off >> taken.to & 1); --times)
+            carry_out(taken.to,
+                      participants_.at(taken.to).receive(Ordinal{taken.from}, taken.message, now));
+    }
+    void run_for(Span span) {
+        for (const Instant end = now + span; now < end; pass(milliseconds(10)))
+            while (!in_flight.empty())
+                deliver(0, 1);
+    }
+    Outcome ask(std::uint32_t o, Change change) {
+        const RequestId id = submit(o, std::move(change));
+        while (!outcomes_.contains(id))
+            run_for(milliseconds(10));
+        return outcomes_.at(id);
+    }
+    // Afterwards the first three replicas are the acceptors.
+    void form() {
+        run_for(seconds(3));
+        ask(0, next_record(0, 0b111));
+        run_for(seconds(10));
+    }
+
+    struct InFlight {
+        std::uint32_t from = 0;
+        std::uint32_t to = 0;
+        Message message;
+    };
+    std::vector<InFlight> in_flight;
+    std::uint64_t cut_off = 0;  // a bit for each replica on the other side of a partition
+    Instant now{1};
+    std::vector<Proposal> chosen;
+
+  private:
+    void carry_out(std::uint32_t o, const Ready& ready) {
+        if (ready.must_sync) synced_[o] = at(o).acceptor();
+        for (const auto& [to, message] : ready.messages) {
+            if (const auto* said = std::get_if<Chosen>(&message); said != nullptr && !to)
+                chosen.push_back(said->proposal);
+            for (std::uint32_t other = 0; other < size; ++other)
+                if (to ? other == to->value : other != o) in_flight.push_back({o, other, message});
+        }
+        for (const RequestEnded& ended : ready.ended)
+            outcomes_[ended.id] = ended.outcome;
+    }
+
+    std::uint64_t seed_;
+    std::uint64_t draws_ = 0;
+    std::uint64_t requests_ = 0;
+    std::map<std::uint32_t, Acceptor> synced_;
+    std::map<std::uint32_t, Participant> participants_;
+    std::map<RequestId, Outcome> outcomes_;
+};
+
+void take_any_step(Group& group) {
+    const auto o = static_cast<std::uint32_t>(group.below(Group::size));
+    const std::uint64_t what = group.below(2'000);
+    if (what < 1) return group.wipe(o);
+    if (what < 5) return group.restart(o);
+    if (what < 15) group.cut_off = group.below(2) == 0 ? 0 : group.below(32);
+    if (what >= 15 && what < 60 && group.at(o).state() != nullptr)
+        group.submit(o, group.next_record(o, group.below(32)));
+    if (what < 160 || group.in_flight.empty())
+        return group.pass(milliseconds(static_cast<std::int64_t>(group.below(100))));
+    const std::uint64_t fate = group.below(10);
+    group.deliver(group.below(group.in_flight.size()), fate == 0 ? 0 : fate == 1 ? 2 : 1);
+}
+
+TEST(Consensus, EveryChosenRecordContinuesTheOthersWhateverTheNetworkDoes) {
+    std::size_t changes_of_acceptors = 0;
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+        Group group(seed);
+        group.form();
+        for (int step = 0; step < 4'000; ++step)
+            take_any_step(group);
+        std::string longest;
+        AcceptorSet acceptors;
+        for (const Proposal& proposal : group.chosen) {
+            const std::string marks = proposal.state.record.value_or(ClusterRecord{}).token;
+            ASSERT_TRUE(marks.starts_with(longest) || longest.starts_with(marks))
+                << "seed " << seed;
+            longest = std::max(longest, marks);
+            if (std::exchange(acceptors, proposal.acceptors) != proposal.acceptors)
+                ++changes_of_acceptors;
+        }
+    }
+    EXPECT_GT(changes_of_acceptors, 300U) << "three in each run are those of form()";
+}
+
+struct ThreeAcceptors : testing::Test {
+    void SetUp() override {
+        group.form();
+        ASSERT_EQ(group.chosen.back().acceptors.size(), 3U);
+    }
+    void cut_off(std::uint64_t replicas) {
+        group.cut_off = replicas;
+        group.run_for(seconds(5));
+    }
+    static bool is_done(const Outcome& outcome) { return std::holds_alternative<Done>(outcome); }
+    static std::optional<Refusal> refusal(const Outcome& outcome) {
+        const auto* refused = std::get_if<Refused>(&outcome);
+        return refused == nullptr ? std::nullopt : std::optional(refused->refusal);
+    }
+
+    Group group;
+};
+
+TEST_F(ThreeAcceptors, WriteNothingWhileNothingChanges) {
+    const Acceptor before = group.at(1).acceptor();
+    group.run_for(minutes(2));
+    EXPECT_EQ(group.at(1).acceptor(), before);
+}
+
+TEST_F(ThreeAcceptors, RefuseAWriteThatRestsOnAnOlderRecord) {
+    const WriteRecord late = group.next_record(1, 0b111);
+    ASSERT_TRUE(is_done(group.ask(0, group.next_record(0, 0b111))));
+    EXPECT_EQ(refusal(group.ask(1, late)), Refusal::conflict);
+}
+
+TEST_F(ThreeAcceptors, RefuseAWriteWhoseFenceWasOvertaken) {
+    group.ask(0, AcquireLease{seconds(10)});
+    group.ask(0, AcquireLease{seconds(10)});
+    WriteRecord write = group.next_record(0, 0b111);
+    write.fence = Fence{1};
+    EXPECT_EQ(refusal(group.ask(0, write)), Refusal::conflict);
+}
+
+TEST_F(ThreeAcceptors, PassTheLeaseOnOnlyAfterItsHolderHasLetGo) {
+    ASSERT_TRUE(is_done(group.ask(0, AcquireLease{seconds(10)})));
+    ASSERT_TRUE(group.at(0).holds_lease(Fence{1}, group.now));
+    group.cut_off = 0b001;
+    for (int i = 0; i < 200 && !is_done(group.ask(1, AcquireLease{seconds(10)})); ++i)
+        group.run_for(milliseconds(100));
+    EXPECT_TRUE(group.at(1).holds_lease(Fence{2}, group.now));
+    EXPECT_FALSE(group.at(0).holds_lease(Fence{1}, group.now));
+}
+
+TEST_F(ThreeAcceptors, ShowNoStateFromAVolumeAlone) {
+    group.restart(2);
+    cut_off(0b100);
+    EXPECT_EQ(group.at(2).state(), nullptr);
+    EXPECT_EQ(group.at(2).missing(), (std::vector{Ordinal{0}, Ordinal{1}}));
+}
+
+TEST_F(ThreeAcceptors, KeepAllReplicasWhenThoseThatWouldStayAreNoMajority) {
+    cut_off(0b010);
+    EXPECT_EQ(refusal(group.ask(0, SetDesired{Desired{2}})), Refusal::precondition);
+    EXPECT_TRUE(is_done(group.ask(0, group.next_record(0, 0b111))));
+}
+
+TEST_F(ThreeAcceptors, RefuseATakeoverWhileAMajorityAnswers) {
+    cut_off(0b100);
+    EXPECT_EQ(refusal(group.ask(0, TakeOver{{Ordinal{2}}})), Refusal::precondition);
+}
+
+TEST_F(ThreeAcceptors, RefuseATakeoverThatLeavesOutASilentReplica) {
+    cut_off(0b110);
+    EXPECT_EQ(refusal(group.ask(0, TakeOver{{Ordinal{2}}})), Refusal::precondition);
+}
+
+TEST_F(ThreeAcceptors, FollowATakeoverThoughTheLostOnesHaveWrittenMore) {
+    cut_off(0b110);
+    ASSERT_TRUE(is_done(group.ask(0, TakeOver{{Ordinal{1}, Ordinal{2}}})));
+    for (int i = 0; i < 20; ++i)
+        ASSERT_TRUE(is_done(group.ask(1, group.next_record(1, 0b111))));
+    const auto taken_over = group.at(0).state()->record;
+    cut_off(0);
+    EXPECT_EQ(group.at(1).state()->record, taken_over);
+}
+
+}  // namespace
+}  // namespace quorate::consensus
