@@ -6,6 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/peer/signed_report.hpp"
+#include "adapters/pki/clients.hpp"
 #include "adapters/status/prompt.hpp"
 
 namespace quorate::agent {
@@ -36,6 +37,7 @@ std::vector<FileStamp> stamps_now(const CertificatesSpec& spec) {
     std::vector<std::filesystem::path> files;
     for (const std::string& name : spec.names)
         files.push_back(certificate(spec, name));
+    files.push_back(spec.dir / "clients");
     return stamps_of(files);
 }
 
@@ -88,6 +90,7 @@ void Certificates::check() {
     check_is_outdated_ = false;
     tasks_.run([this, spec = spec_] {
         auto renewed = spec.renew();
+        const auto clients = pki::renew_clients(spec.dir, pki::Reissue::when_needed);
         // A file that is replaced after this point is found by the next look at the stamps.
         auto stamped = stamps_now(spec);
         std::map<std::string, pki::Validity> found;
@@ -100,10 +103,11 @@ void Certificates::check() {
             }
         }
         return std::function<void()>([this, renewed = std::move(renewed), found = std::move(found),
-                                      stamped = std::move(stamped),
+                                      stamped = std::move(stamped), clients,
                                       foreign = ca_is_foreign(spec.dir),
                                       stage = ca_stage_in(spec.dir)] {
             if (!check_is_outdated_) ca_stage_ = stage;
+            client_failure_ = clients ? "" : clients.error().where + ": " + clients.error().what;
             stamps_ = stamped;
             ca_is_foreign_ = foreign;
             checked(renewed, found);
@@ -130,7 +134,8 @@ void Certificates::checked(const Result<void>& renewed,
         hooks_.log_line(log::Level::error, "certificates: renewal failed: " + why);
     complained_ = why;
     checked_at_ = clock::since_boot();
-    next_at_ = checked_at_ + (renewed ? spec_.period : std::min(spec_.period, soon));
+    next_at_ = checked_at_ +
+               (renewed && client_failure_.empty() ? spec_.period : std::min(spec_.period, soon));
     glance_later();
 }
 
@@ -202,7 +207,8 @@ NextStep Certificates::warning() const {
     if (ca_is_foreign_)
         return {
             "ca.crt did not sign the certificates in its directory; restore the correct ca.crt"};
-    if (first == found_.end() || first->second.end > wall + worth_a_warning) return {};
+    if (first == found_.end() || first->second.end > wall + worth_a_warning)
+        return {client_failure_.empty() ? "" : "a certificate is not renewed: " + client_failure_};
     const Instant end = first->second.end;
     const bool expired = end <= wall;
     // The others end with their CA at the latest, and no agent replaces the CA.

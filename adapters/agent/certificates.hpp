@@ -80,6 +80,7 @@ class Certificates {
     std::optional<pki::Stage> ca_stage_;
     bool check_is_outdated_ = false;  // the last one began before forget_ca_stage()
     std::string complained_;
+    std::string client_failure_;  // why a named client was not renewed; empty: all were
 };
 
 }  // namespace quorate::agent

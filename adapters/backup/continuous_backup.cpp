@@ -189,7 +189,7 @@ BackupOutcome ContinuousBackup::read_member() {
         return fail_with(
             "etcd's authentication refuses the backup; give the role root to the user that is "
             "named "
-            "after the backup's certificate (docs/machine/access.md#users-of-etcd)");
+            "after the backup's certificate (docs/machine/clients.md#authentication)");
     auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
     if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
         return BackupOutcome::compacted;

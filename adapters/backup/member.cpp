@@ -1,5 +1,6 @@
 #include "adapters/backup/member.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/password_file.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/pki/pki.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -25,6 +26,21 @@ Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
     if (auto made = pki::ensure_etcd_certificates(scratch, {"quorate-snapshot"}); !made)
         return tl::unexpected(made.error());
     return scratch;
+}
+
+Result<etcd::Tls> tls_for(const EtcdAccess& access, const fs::path& scratch) {
+    const fs::path keys = access.keys;
+    if (!access.user.empty() && !present(keys / "client.crt") && !present(keys / "ca.key"))
+        return etcd::Tls{keys / "ca.crt", {}, {}};
+    const fs::path own = QUORATE_TRY(keys_of_client(keys, scratch));
+    return etcd::Tls{own / "ca.crt", own / "client.crt", own / "client.key"};
+}
+
+Result<std::optional<etcd::Login>> login_for(const EtcdAccess& access) {
+    if (access.user.empty() != access.password_file.empty())
+        return refused("an etcd needs both or neither", "--user and --password-file");
+    if (access.user.empty()) return std::nullopt;
+    return etcd::Login{access.user, QUORATE_TRY(read_password(access.password_file))};
 }
 
 // The name that the cluster knows this member by; its id when it has none.
@@ -54,27 +70,31 @@ Result<Protection> protection_of(const ServingMember& member, std::vector<std::s
     return protection;
 }
 
-Result<ServingMember> member_at(const std::string& url, const fs::path& keys,
+Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access,
                                 const fs::path& scratch) {
     if (has_user_part(url))
-        return refused("contains a user name, which etcd does not take from a URL; remove it",
-                       without_secrets(url));
+        return refused(
+            "contains a user name, which etcd does not take from a URL; remove it, and use --user",
+            without_secrets(url));
     std::optional<etcd::Tls> tls;
-    if (url.starts_with("https://")) {
-        const auto own = keys_of_client(keys, scratch);
-        if (!own) return tl::unexpected(own.error());
-        tls = etcd::Tls{*own / "ca.crt", *own / "client.crt", *own / "client.key"};
-    }
-    auto client = etcd::Client::create({url, ""}, tls);
+    if (url.starts_with("https://")) tls = QUORATE_TRY(tls_for(access, scratch));
+    const auto login = QUORATE_TRY(login_for(access));
+    auto client = etcd::Client::create({.client_url = url, .peer_url = "", .login = login}, tls);
     if (!client) return tl::unexpected(client.error());
     const MemberStatus status = (*client)->status(member_patience);
+    if (status.refuses_agents)
+        return refused(login ? "refuses the user " + login->user +
+                                   "; check the password, and that the user has the role root"
+                             : "has authentication on, and refuses this client; give --user and "
+                               "--password-file of a user with the role root",
+                       url);
     if (!status.answers) return unavailable("does not answer", url);
     return ServingMember{
         {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
          name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},
         std::move(*client),
         {},
-        keys.empty() ? keys : keys / pki::signing_key_file,
+        access.keys.empty() ? fs::path() : fs::path(access.keys) / pki::signing_key_file,
         etcd::ClientPort{url, tls}};
 }
 

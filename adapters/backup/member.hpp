@@ -28,10 +28,19 @@ BackupOwner backup_owner(const ServingMember& member);
 // the word "none". Refused: the signing key is damaged.
 Result<Protection> protection_of(const ServingMember& member, std::vector<std::string> recipients);
 
-// Any etcd by its address, such as the client service of a release in Kubernetes. `keys`: a
-// directory with ca.crt and either client.crt and client.key, or ca.key, which then signs such a
-// pair for `scratch`; empty for http. Unavailable: it does not answer.
-Result<ServingMember> member_at(const std::string& url, const std::filesystem::path& keys,
+// How to get into an etcd that is named by its address.
+struct EtcdAccess {
+    // A directory with ca.crt and either client.crt and client.key, or ca.key, which then signs
+    // such a pair. With a user, ca.crt alone is enough. Empty for http.
+    std::string keys;
+    std::string user = {};  // empty: the certificate names the user
+    std::string password_file = {};
+};
+
+// Any etcd by its address, such as the client service of a release in Kubernetes. `scratch`: for a
+// certificate that ca.key signs. Unavailable: it does not answer. Refused: also when its
+// authentication does not let this client read.
+Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access,
                                 const std::filesystem::path& scratch);
 
 }  // namespace quorate::backup

@@ -1,10 +1,9 @@
 #include "adapters/etcd/client.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <string_view>
 #include <utility>
 
+#include "adapters/etcd/auth_status.hpp"
 #include "adapters/etcd/methods.hpp"
 #include "adapters/etcd/peer_http.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
@@ -23,14 +22,6 @@ Result<Url> parse_url_for(const std::string& text, const std::optional<Tls>& tls
 }
 
 // --- calls -----------------------------------------------------------------------------------
-
-// Converts the payload of an answer. A refusal or an unknown outcome stays as it is.
-template <class T, class Response, class Make>
-Answer<T> then(Answer<Response> answer, Make make) {
-    if (auto* response = std::get_if<Response>(&answer)) return make(*response);
-    if (auto* refusal = std::get_if<Refused>(&answer)) return std::move(*refusal);
-    return std::move(std::get<Unknown>(answer));
-}
 
 template <class Response>
 Answer<Done> done(Answer<Response> answer) {
@@ -130,15 +121,6 @@ pb::AlarmRequest alarm_request(pb::AlarmRequest::AlarmAction action, MemberId me
     return request;
 }
 
-// The end of the range of all keys that begin with `prefix`; empty prefix: of all keys.
-std::string prefix_end(std::string prefix) {
-    while (!prefix.empty() && prefix.back() == '\xff')
-        prefix.pop_back();
-    if (prefix.empty()) return std::string(1, '\0');
-    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-    return prefix;
-}
-
 // Collects the changes of a watch.
 class ChangeReader {
   public:
@@ -209,59 +191,12 @@ NotDone not_written(const Failure& failure) {
     return Refused{Refusal::disk, std::move(text)};
 }
 
-// etcd 3.4 has no AuthStatus, but a metric (docs/etcd-facts.md#changes-of-users).
-Answer<std::uint64_t> auth_revision_metric(const Url& url, const std::optional<Tls>& tls,
-                                           Span deadline) {
-    using Revised = Answer<std::uint64_t>;
-    const auto page = peer_get(url, tls, {"/metrics", "", {}}, deadline);
-    if (const auto* refusal = std::get_if<Refused>(&page)) return Revised(*refusal);
-    if (const auto* unclear = std::get_if<Unknown>(&page)) return Revised(*unclear);
-    const std::string& text = std::get<PeerReply>(page).body;
-    constexpr std::string_view line = "\netcd_debugging_auth_revision ";
-    const std::size_t at = text.find(line);
-    double number = -1;  // a million is written as 1e+06
-    if (at != std::string::npos)
-        std::from_chars(text.data() + at + line.size(), text.data() + text.size(), number);
-    if (number >= 0 && number < 1e18) return static_cast<std::uint64_t>(number);
-    return Refused{Refusal::not_possible,
-                   "etcd 3.4 reports changed users only through the metric "
-                   "etcd_debugging_auth_revision, and /metrics on its client port lacks it"};
-}
-
-// AuthStatus is an entry in the log, on which a member of etcd 3.4 panics. So a member of 3.5 is
-// asked first whether its cluster has left 3.4: only then is 3.4 a valid target of a downgrade
-// (docs/etcd-facts.md#changes-of-users). Its /version says that too, but may be on another port.
-Answer<bool> all_members_know_auth_status(Link& link, const std::string& version,
-                                          gpr_timespec until) {
-    if (!version.starts_with("3.5.")) return !version.starts_with("3.4.");
-    pb::DowngradeRequest request;
-    request.set_version("3.4");
-    auto answer = call(link, methods::validate_downgrade, request, until);
-    if (const auto* unclear = std::get_if<Unknown>(&answer)) {
-        if (unclear->text.ends_with("invalid downgrade target version")) return false;
-        if (unclear->text.ends_with("downgrade job in progress")) return true;
-    }
-    return then<bool>(std::move(answer), [](const auto&) { return true; });
-}
-
-// A login without a name fails either way, but for different reasons.
-Answer<bool> asks_for_users(Link& link, gpr_timespec until) {
-    auto answer = link.call(methods::authenticate, {}, until);
-    if (const auto* unclear = std::get_if<Unknown>(&answer)) {
-        if (unclear->text.ends_with("authentication is not enabled")) return false;
-        if (unclear->text.find("authentication failed") != std::string::npos) return true;
-    }
-    return then<bool>(std::move(answer), [](const std::string&) { return true; });
-}
-
 }  // namespace
 
 struct Client::Wire {
     std::unique_ptr<Link> link;
     std::optional<Url> peer_url;
     std::optional<Tls> peer_tls;
-    Url url;
-    std::optional<Tls> tls;
 };
 
 // --- Client ----------------------------------------------------------------------------------
@@ -277,10 +212,10 @@ Result<std::unique_ptr<Client>> Client::create(Endpoint endpoint, std::optional<
         peer_url = std::move(*parsed);
     }
     if (!peer_tls) peer_tls = tls;
-    auto link = Link::create(*url, tls, std::move(endpoint.address));
+    auto link = Link::create(*url, tls, std::move(endpoint.address), std::move(endpoint.login));
     if (!link) return tl::unexpected(link.error());
-    return std::unique_ptr<Client>(new Client(std::make_unique<Wire>(
-        Wire{std::move(*link), std::move(peer_url), std::move(peer_tls), *url, std::move(tls)})));
+    return std::unique_ptr<Client>(new Client(
+        std::make_unique<Wire>(Wire{std::move(*link), std::move(peer_url), std::move(peer_tls)})));
 }
 
 Client::Client(std::unique_ptr<Wire> wire) : wire_(std::move(wire)) {}
@@ -508,33 +443,7 @@ Answer<bool> Client::holds(const Change& change, Span deadline) {
 }
 
 Answer<AuthStatus> Client::auth_status(const AuthStatus& last, Span deadline) {
-    const auto until = deadline_after(deadline);
-    auto asked = call(*wire_->link, methods::status, {}, until);
-    const auto* response = std::get_if<pb::StatusResponse>(&asked);
-    if (response == nullptr)
-        return then<AuthStatus>(std::move(asked), [](const auto&) { return AuthStatus{}; });
-    const LogIndex applied{response->raftappliedindex()};
-    if (applied == last.holds_at && applied != LogIndex{}) return last;
-    auto is_safe = all_members_know_auth_status(*wire_->link, response->version(), until);
-    if (!std::holds_alternative<bool>(is_safe))
-        return then<AuthStatus>(std::move(is_safe), [](bool) { return AuthStatus{}; });
-    if (std::get<bool>(is_safe))
-        return then<AuthStatus>(
-            call(*wire_->link, methods::auth_status, {}, until), [&](const auto& status) {
-                const LogIndex with_the_question{applied.value + 1};
-                return AuthStatus{status.authrevision(), status.enabled(), with_the_question};
-            });
-    return then<AuthStatus>(auth_revision_metric(wire_->url, wire_->tls, deadline),
-                            [&](std::uint64_t revision) -> Answer<AuthStatus> {
-                                // etcd logs each failed login, and disabling authentication would
-                                // raise the revision.
-                                if (last.enabled && revision == last.revision)
-                                    return AuthStatus{revision, true, applied};
-                                return then<AuthStatus>(
-                                    asks_for_users(*wire_->link, until), [&](bool enabled) {
-                                        return AuthStatus{revision, enabled, applied};
-                                    });
-                            });
+    return ask_auth_status(*wire_->link, last, deadline);
 }
 
 Answer<Span> Client::lease_granted(std::int64_t lease, Span deadline) {

@@ -14,6 +14,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/alarm.hpp"
 #include "adapters/etcd/errors.hpp"
+#include "adapters/etcd/login.hpp"
 #include "adapters/etcd/tls.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
@@ -28,6 +29,7 @@ struct Endpoint {
     // Not empty: the IP address of the client URL's host, used instead of DNS. For TLS only,
     // because the server must still prove that it is that host.
     std::string address = {};
+    std::optional<Login> login = {};  // absent: the certificate names the user
 };
 
 // Tells whether users, roles or the switch for authentication have changed.

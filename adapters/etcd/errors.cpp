@@ -46,6 +46,8 @@ constexpr std::array rows{
     Row{"user name not found",                                              Refusal::not_possible, true},
     Row{"auth: user not found",                                             Refusal::not_possible, true}, // up to 3.5
     Row{"permission denied",                                                Refusal::not_possible, true},
+    Row{"revision of auth store is old",                                    Refusal::not_possible, true},
+    Row{"auth: revision in header is old",                                  Refusal::not_possible, true}, // 3.4
     Row{"invalid auth token",                                               Refusal::not_possible, true},
 };
 

@@ -4,10 +4,12 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/etcd/methods.hpp"
 
 namespace quorate::etcd {
 namespace {
@@ -49,16 +51,12 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
 Result<std::shared_ptr<grpc::ChannelCredentials>> credentials(const Url& url,
                                                               const std::optional<Tls>& tls) {
     if (!url.tls) return grpc::InsecureChannelCredentials();
-    auto ca = read_pem(tls->ca);
-    if (!ca) return tl::unexpected(ca.error());
-    auto cert = read_pem(tls->cert);
-    if (!cert) return tl::unexpected(cert.error());
-    auto key = read_pem(tls->key);
-    if (!key) return tl::unexpected(key.error());
     grpc::SslCredentialsOptions options;
-    options.pem_root_certs = std::move(*ca);
-    options.pem_cert_chain = std::move(*cert);
-    options.pem_private_key = std::move(*key);
+    options.pem_root_certs = QUORATE_TRY(read_pem(tls->ca));
+    if (!tls->cert.empty()) {
+        options.pem_cert_chain = QUORATE_TRY(read_pem(tls->cert));
+        options.pem_private_key = QUORATE_TRY(read_pem(tls->key));
+    }
     return grpc::SslCredentials(options);
 }
 
@@ -86,11 +84,16 @@ gpr_timespec deadline_after(Span span) {
     return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_micros(span.us, GPR_TIMESPAN));
 }
 
-Link::Link(Url url, std::optional<Tls> tls, std::string address)
-    : url_(std::move(url)), tls_(std::move(tls)), address_(std::move(address)) {}
+Link::Link(Url url, std::optional<Tls> tls, std::string address, std::optional<Login> login)
+    : url_(std::move(url)),
+      tls_(std::move(tls)),
+      address_(std::move(address)),
+      login_(std::move(login)) {}
 
-Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std::string address) {
-    std::unique_ptr<Link> link(new Link(std::move(url), std::move(tls), std::move(address)));
+Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std::string address,
+                                           std::optional<Login> login) {
+    std::unique_ptr<Link> link(
+        new Link(std::move(url), std::move(tls), std::move(address), std::move(login)));
     auto channel = link->connect_by_files();
     if (!channel) return tl::unexpected(channel.error());
     link->channel_ = std::move(*channel);
@@ -98,7 +101,7 @@ Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std:
 }
 
 std::unique_ptr<Link> Link::another() {
-    std::unique_ptr<Link> link(new Link(url_, tls_, address_));
+    std::unique_ptr<Link> link(new Link(url_, tls_, address_, login_));
     const std::lock_guard lock(mutex_);
     link->channel_ = connect(channel_.allowed);
     link->stamps_ = stamps_;
@@ -133,10 +136,69 @@ std::vector<FileStamp> Link::stamps() const {
     return tls_ ? stamps_of({tls_->ca, tls_->cert, tls_->key}) : std::vector<FileStamp>{};
 }
 
+Answer<std::string> Link::log_in(gpr_timespec until) {
+    pb::AuthUserRequest request;
+    request.set_name(login_->user);
+    request.set_password(login_->password);
+    auto answer = send(methods::authenticate.path, request.SerializeAsString(), "", until);
+    if (const auto* unclear = std::get_if<Unknown>(&answer)) {
+        if (unclear->text.ends_with(authentication_is_off)) return std::string();
+        if (unclear->text.find(login_failed) != std::string::npos)
+            return Refused{Refusal::not_possible,
+                           "permission denied: etcd does not know the user " + login_->user +
+                               " with this password"};
+    }
+    return then<std::string>(
+        std::move(answer), [](const std::string& bytes) -> Answer<std::string> {
+            pb::AuthenticateResponse response;
+            // gRPC aborts the process for metadata that is not printable.
+            const auto is_printable = [](char byte) { return byte > ' ' && byte <= '~'; };
+            if (!response.ParseFromString(bytes) ||
+                !std::ranges::all_of(response.token(), is_printable))
+                return Unknown{"the answer to a login is malformed"};
+            return response.token();
+        });
+}
+
+// A token ends when it is unused for five minutes, when the member restarts, and for some kinds of
+// token with each change of a user. etcd refuses such a call before it has any effect.
+template <class T, class Attempt>
+Answer<T> Link::with_token(gpr_timespec until, const Attempt& attempt) {
+    if (!login_) return attempt("");
+    std::unique_lock lock(mutex_);
+    const std::optional<std::string> last = token_;
+    lock.unlock();
+    if (last) {
+        Answer<T> answer = attempt(*last);
+        const auto* refusal = std::get_if<Refused>(&answer);
+        if (refusal == nullptr || !is_about_users(*refusal)) return answer;
+    }
+    return then<T>(log_in(until), [&](const std::string& token) {
+        lock.lock();
+        token_ = token;
+        lock.unlock();
+        return attempt(token);
+    });
+}
+
 Answer<std::string> Link::call(const char* method, const std::string& request, gpr_timespec until) {
+    return with_token<std::string>(
+        until, [&](const std::string& token) { return send(method, request, token, until); });
+}
+
+Answer<Done> Link::read(const char* method, const std::string& request, gpr_timespec until,
+                        const Take& take) {
+    return with_token<Done>(until, [&](const std::string& token) {
+        return stream(method, request, token, until, take);
+    });
+}
+
+Answer<std::string> Link::send(const char* method, const std::string& request,
+                               const std::string& token, gpr_timespec until) {
     for (;;) {
         const Channel used = channel();
         grpc::ClientContext context;
+        if (!token.empty()) context.AddMetadata("token", token);
         context.set_deadline(until);
         grpc::CompletionQueue steps;
         grpc::ByteBuffer response;
@@ -155,29 +217,30 @@ Answer<std::string> Link::call(const char* method, const std::string& request, g
     }
 }
 
-Answer<Done> Link::read(const char* method, const std::string& request, gpr_timespec until,
-                        const Take& take) {
+Answer<Done> Link::stream(const char* method, const std::string& request, const std::string& token,
+                          gpr_timespec until, const Take& take) {
     const Channel used = channel();
     grpc::ClientContext context;
+    if (!token.empty()) context.AddMetadata("token", token);
     context.set_deadline(until);
     grpc::CompletionQueue steps;
     std::optional<NotDone> given_up;
-    const auto stream = grpc::GenericStub(used.way).PrepareCall(&context, method, &steps);
-    stream->StartCall(nullptr);
+    const auto call = grpc::GenericStub(used.way).PrepareCall(&context, method, &steps);
+    call->StartCall(nullptr);
     bool goes_on = wait(steps);
     if (goes_on) {
-        stream->WriteLast(buffer_of(request), {}, nullptr);
+        call->WriteLast(buffer_of(request), {}, nullptr);
         goes_on = wait(steps);
     }
     while (goes_on && !given_up) {
         grpc::ByteBuffer message;
-        stream->Read(&message, nullptr);
+        call->Read(&message, nullptr);
         goes_on = wait(steps);
         if (goes_on) given_up = take(bytes_in(message));
     }
     if (given_up) context.TryCancel();
     grpc::Status status;
-    stream->Finish(&status, nullptr);
+    call->Finish(&status, nullptr);
     wait(steps);
     if (given_up) return not_done<Done>(std::move(*given_up));
     if (!status.ok()) return not_done<Done>(failed(used, status));

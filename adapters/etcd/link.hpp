@@ -16,11 +16,13 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/base/file_stamps.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/errors.hpp"
+#include "adapters/etcd/login.hpp"
 #include "adapters/etcd/tls.hpp"
 #include "adapters/etcd/url.hpp"
 #include "core/base/instant.hpp"
@@ -33,11 +35,20 @@ class Status;
 
 namespace quorate::etcd {
 
+// In etcd's answers to a login.
+inline constexpr std::string_view authentication_is_off = "authentication is not enabled";
+inline constexpr std::string_view login_failed = "authentication failed";
+
 class Link {
   public:
-    // Reads the files; does not connect yet. `address`: Endpoint::address.
+    // Reads the files; does not connect yet. `address`: Endpoint::address. With `login`, the
+    // first call logs in, and so does each call whose token the member no longer takes.
     static Result<std::unique_ptr<Link>> create(Url url, std::optional<Tls> tls,
-                                                std::string address = {});
+                                                std::string address = {},
+                                                std::optional<Login> login = {});
+
+    const Url& url() const { return url_; }
+    const std::optional<Tls>& tls() const { return tls_; }
 
     // A link to the same member with the credentials now in use, and a connection of its own.
     std::unique_ptr<Link> another();
@@ -59,7 +70,16 @@ class Link {
         Credentials allowed;
     };
 
-    Link(Url url, std::optional<Tls> tls, std::string address);
+    Link(Url url, std::optional<Tls> tls, std::string address, std::optional<Login> login);
+    // `token`: empty for none.
+    Answer<std::string> send(const char* method, const std::string& request,
+                             const std::string& token, gpr_timespec until);
+    Answer<Done> stream(const char* method, const std::string& request, const std::string& token,
+                        gpr_timespec until, const Take& take);
+    Answer<std::string> log_in(gpr_timespec until);
+    template <class T, class Attempt>
+    Answer<T> with_token(gpr_timespec until, const Attempt& attempt);
+
     Channel connect(Credentials allowed) const;
     // The caller holds the lock.
     Result<Channel> connect_by_files();
@@ -78,7 +98,9 @@ class Link {
     const Url url_;
     const std::optional<Tls> tls_;
     const std::string address_;
+    const std::optional<Login> login_;
     std::mutex mutex_;
+    std::optional<std::string> token_;  // of the last login; empty: authentication was off
     Channel channel_;
     Credentials accepted_;  // by the member, in the last call that reached it; null: none yet
     std::vector<FileStamp> stamps_;  // of the files that `of_files_` was made from

@@ -56,7 +56,27 @@ inline constexpr Method<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse>
     "/etcdserverpb.Lease/LeaseTimeToLive"};
 inline constexpr Method<pb::AuthStatusRequest, pb::AuthStatusResponse> auth_status{
     "/etcdserverpb.Auth/AuthStatus"};
-inline constexpr const char* authenticate = "/etcdserverpb.Auth/Authenticate";  // for its error
+inline constexpr Method<pb::AuthUserRequest, pb::AuthenticateResponse> authenticate{
+    "/etcdserverpb.Auth/Authenticate"};
+inline constexpr Method<pb::AuthEmpty, pb::AuthEmpty> auth_enable{"/etcdserverpb.Auth/AuthEnable"};
+inline constexpr Method<pb::AuthEmpty, pb::AuthEmpty> auth_disable{
+    "/etcdserverpb.Auth/AuthDisable"};
+inline constexpr Method<pb::AuthEmpty, pb::AuthUserListResponse> user_list{
+    "/etcdserverpb.Auth/UserList"};
+inline constexpr Method<pb::AuthUserRequest, pb::AuthEmpty> user_add{"/etcdserverpb.Auth/UserAdd"};
+inline constexpr Method<pb::AuthUserRequest, pb::AuthEmpty> user_change_password{
+    "/etcdserverpb.Auth/UserChangePassword"};
+inline constexpr Method<pb::AuthNameRequest, pb::AuthEmpty> user_delete{
+    "/etcdserverpb.Auth/UserDelete"};
+inline constexpr Method<pb::AuthUserGrantRoleRequest, pb::AuthEmpty> user_grant_role{
+    "/etcdserverpb.Auth/UserGrantRole"};
+inline constexpr Method<pb::AuthNameRequest, pb::AuthEmpty> role_add{"/etcdserverpb.Auth/RoleAdd"};
+inline constexpr Method<pb::AuthNameRequest, pb::AuthRoleGetResponse> role_get{
+    "/etcdserverpb.Auth/RoleGet"};
+inline constexpr Method<pb::AuthNameRequest, pb::AuthEmpty> role_delete{
+    "/etcdserverpb.Auth/RoleDelete"};
+inline constexpr Method<pb::AuthRoleGrantPermissionRequest, pb::AuthEmpty> role_grant_permission{
+    "/etcdserverpb.Auth/RoleGrantPermission"};
 // The answers of these are streams: use Link::read.
 inline constexpr Method<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> lease_keep_alive{
     "/etcdserverpb.Lease/LeaseKeepAlive"};
@@ -76,6 +96,14 @@ Answer<Response> call(Link& link, Method<Request, Response> method, const Reques
     if (!response.ParseFromString(std::get<std::string>(answer)))
         return Unknown{std::string("received an invalid response to ") + method.path};
     return response;
+}
+
+// Converts the payload of an answer. A refusal or an unknown outcome stays as it is.
+template <class T, class Response, class Make>
+Answer<T> then(Answer<Response> answer, Make make) {
+    if (auto* response = std::get_if<Response>(&answer)) return make(*response);
+    if (auto* refusal = std::get_if<Refused>(&answer)) return std::move(*refusal);
+    return std::move(std::get<Unknown>(answer));
 }
 
 }  // namespace quorate::etcd

@@ -71,4 +71,12 @@ Answer<ContentHash> parse_hash(const std::string& text) {
     return hash_in(response);
 }
 
+std::string prefix_end(std::string prefix) {
+    while (!prefix.empty() && prefix.back() == '\xff')
+        prefix.pop_back();
+    if (prefix.empty()) return std::string(smallest_key);
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+    return prefix;
+}
+
 }  // namespace quorate::etcd

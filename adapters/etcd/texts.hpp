@@ -28,4 +28,9 @@ ContentHash hash_in(const etcdserverpb::HashKVResponse& response);
 // The hash in an answer of the peer port, GET /members/hashkv.
 Answer<ContentHash> parse_hash(const std::string& text);
 
+// A range from this key to this key has all keys.
+inline constexpr std::string_view smallest_key{"\0", 1};
+// The end of the range of all keys that begin with `prefix`; empty prefix: of all keys.
+std::string prefix_end(std::string prefix);
+
 }  // namespace quorate::etcd

@@ -7,7 +7,7 @@ namespace quorate::etcd {
 
 struct Tls {
     std::filesystem::path ca;
-    std::filesystem::path cert;
+    std::filesystem::path cert;  // empty, as `key`: the client shows no certificate
     std::filesystem::path key;
 };
 

@@ -65,8 +65,10 @@ Headers list_of(const std::vector<std::string>& lines) {
 void identify(CURL* handle, const ClientFiles& files) {
     curl_easy_setopt(handle, CURLOPT_CAINFO, files.ca.c_str());
     curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);
-    curl_easy_setopt(handle, CURLOPT_SSLCERT, files.cert.c_str());
-    curl_easy_setopt(handle, CURLOPT_SSLKEY, files.key.c_str());
+    if (!files.cert.empty()) {
+        curl_easy_setopt(handle, CURLOPT_SSLCERT, files.cert.c_str());
+        curl_easy_setopt(handle, CURLOPT_SSLKEY, files.key.c_str());
+    }
 }
 
 CURLcode secure(CURL*, void* context, void* by) {

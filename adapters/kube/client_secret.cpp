@@ -39,7 +39,7 @@ Resource client_secret_of(const Names& names, const std::string& name) {
 
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
                                   const pki::Ca& ca, Instant now, Span deadline,
-                                  const std::string& common_name) {
+                                  const std::optional<std::string>& common_name) {
     const Resource resource = client_secret_of(names, name);
     const auto found = client.get(resource, Read::quorum, deadline);
     if (!found) return tl::unexpected(found.error());
@@ -53,7 +53,7 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     if (is_ahead_of(secret, ca)) return {};
 
     const pki::Credentials held = credentials_in(secret);
-    const auto wanted = pki::renewed(held, common_name.empty() ? name : common_name, ca, now);
+    const auto wanted = pki::renewed(held, common_name, ca, now);
     if (!wanted) return tl::unexpected(wanted.error());
     if (*wanted == held) return {};
     secret[Json::json_pointer(ca_revision)] = std::to_string(ca.revision);

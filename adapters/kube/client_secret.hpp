@@ -1,7 +1,9 @@
 // The Secret NAME-client-CLIENT with ca.crt, tls.crt and tls.key, for each entry of the chart's
-// quorate.clients. Every agent checks it; if several write at once, the API server accepts one.
+// quorate.clients and quorate.gatewayClients. Every agent checks it; if several write at once, the
+// API server accepts one.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "adapters/kube/client.hpp"
@@ -13,9 +15,9 @@ namespace quorate::kube {
 Resource client_secret_of(const Names& names, const std::string& name);
 
 // Creates, repairs or renews the Secret. Refused if it exists and Quorate did not create it.
-// `common_name`: of the certificate; empty: `name`.
+// `common_name`: of the certificate; nullopt: it has none.
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
                                   const pki::Ca& ca, Instant now, Span deadline,
-                                  const std::string& common_name = {});
+                                  const std::optional<std::string>& common_name);
 
 }  // namespace quorate::kube

@@ -10,6 +10,7 @@
 #include "adapters/backup/member.hpp"
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/password_file.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/migration/etcd_source.hpp"
@@ -32,26 +33,19 @@ Result<std::unique_ptr<Source>> open_file(const fs::path& file) {
                        "kine in " + file.string());
 }
 
-Result<std::string> read_password(const fs::path& file) {
-    if (file.empty()) return std::string();
-    const auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text) return refused("no such file", file);
-    return (*text)->substr(0, (*text)->find_first_of("\r\n"));
-}
-
 using OpenServer = Result<std::unique_ptr<sql::Connection>>(const std::string& address,
                                                             const std::string& password);
 Result<std::unique_ptr<Source>> open_server(const MigrationSource& source, OpenServer& open) {
-    const auto password = read_password(source.password_file);
-    if (!password) return tl::unexpected(password.error());
+    const std::string password =
+        source.password_file.empty() ? "" : QUORATE_TRY(read_password(source.password_file));
     return kine_source(
-        [address = source.place, password = *password, &open] { return open(address, password); },
+        [address = source.place, password, &open] { return open(address, password); },
         "kine in " + source.place.substr(0, source.place.find('?')));
 }
 
 Result<std::unique_ptr<Source>> open_etcd(const MigrationSource& source, const fs::path& scratch) {
-    auto member = backup::member_at(source.place, source.keys, scratch);
+    auto member =
+        backup::member_at(source.place, {source.keys, source.user, source.password_file}, scratch);
     if (!member) return tl::unexpected(member.error());
     // Its agents would disarm the alarm that keeps it closed.
     const std::string& name = member->origin.member;
@@ -87,6 +81,9 @@ Result<std::unique_ptr<Source>> open_directory(const MigrationSource& source,
 Result<std::unique_ptr<Source>> open_source(const MigrationSource& source, const fs::path& scratch,
                                             const fs::path& etcd) {
     const std::string& place = source.place;
+    const bool is_etcd = place.starts_with("https://") || place.starts_with("http://");
+    if (!is_etcd && !source.user.empty())
+        return refused("is for an etcd; the user of a database is part of its address", "--user");
     if (place.starts_with(sqlite)) {
         const std::size_t begin = place.starts_with("sqlite://") ? 9 : sqlite.size();
         return open_file(place.substr(begin, place.find('?') - begin));
@@ -98,8 +95,7 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source, const
     if (place.starts_with("postgres://") || place.starts_with("postgresql://"))
         return open_server(source, sql::open_postgres);
     if (place.starts_with("mysql://")) return open_server(source, sql::open_mariadb);
-    if (place.starts_with("https://") || place.starts_with("http://"))
-        return open_etcd(source, scratch);
+    if (is_etcd) return open_etcd(source, scratch);
     if (std::error_code error; fs::is_directory(place, error)) {
         if (::access(place.c_str(), X_OK) != 0) return failed("read", errno, place);
         return open_directory(source, scratch, etcd);

@@ -44,6 +44,7 @@ struct JsonFields<migration::MigrationState> {
     static void of(auto& field, auto& x) {
         field("source", x.source.place);
         field("keys", x.source.keys);
+        field("user", x.source.user);
         field("password_file", x.source.password_file);
         field("give_up", x.source.give_up);
         field("token", x.token);

@@ -21,8 +21,9 @@ namespace quorate::migration {
 struct MigrationSource {
     std::string place;          // sqlite:PATH, postgres://..., mysql://..., https://...
     std::string keys;           // directory with the certificates of an etcd
-    std::string password_file;  // of a database
+    std::string password_file;  // of a database, or of `user`
     Consent give_up = {};
+    std::string user = {};  // of an etcd
 };
 
 struct MigrationEntry {

@@ -18,8 +18,10 @@ bool can_be_kept(const Credentials& held, const std::string& name, X509* signer,
 
 }  // namespace
 
-Result<Credentials> renewed(Credentials held, const std::string& name, const Ca& ca, Instant now) {
-    const std::string where = "certificate of client " + name;
+Result<Credentials> renewed(Credentials held, const std::optional<std::string>& common_name,
+                            const Ca& ca, Instant now) {
+    const std::string name = common_name.value_or("");
+    const std::string where = common_name ? "certificate of client " + name : "client certificate";
     auto trusted = certificates_in(ca.certificates);
     const Identity signer{trusted.empty() ? Certificate() : std::move(trusted.front()),
                           key_in(ca.key)};

@@ -1,6 +1,7 @@
 // The certificate of a client that runs elsewhere, as PEM texts rather than files.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "adapters/pki/ca.hpp"
@@ -14,8 +15,10 @@ struct Credentials {
     bool operator==(const Credentials&) const = default;
 };
 
-// What the client `name` should hold now. It keeps its certificate unless that is damaged, due for
-// renewal, or not signed by the CA that signs now. `name` becomes the common name.
-Result<Credentials> renewed(Credentials held, const std::string& name, const Ca& ca, Instant now);
+// What a client should hold now. It keeps its certificate unless that is damaged, due for
+// renewal, or not signed by the CA that signs now. Without `common_name`, the
+// certificate has none.
+Result<Credentials> renewed(Credentials held, const std::optional<std::string>& common_name,
+                            const Ca& ca, Instant now);
 
 }  // namespace quorate::pki

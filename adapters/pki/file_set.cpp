@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -48,11 +49,27 @@ Result<void> put_link(const fs::path& link, const fs::path& target) {
     return {};
 }
 
+Result<void> open_as(const fs::path& model, const fs::path& dir) {
+    struct stat wanted {};
+    struct stat found {};
+    if (::stat(model.c_str(), &wanted) != 0 || ::stat(dir.c_str(), &found) != 0)
+        return failed("inspect", errno, dir);
+    if (found.st_gid == wanted.st_gid && found.st_mode == wanted.st_mode) return {};
+    if (::chown(dir.c_str(), found.st_uid, wanted.st_gid) != 0 ||
+        ::chmod(dir.c_str(), wanted.st_mode & 07777) != 0)
+        return failed("change the permissions", errno, dir);
+    return {};
+}
+
 // The name of the directory that holds the parts.
 Result<std::string> make_set(const fs::path& dir, const std::string& name,
                              const std::vector<Part>& parts) {
     std::string made = (dir / pairs / (name + ".XXXXXX")).string();
     if (::mkdtemp(made.data()) == nullptr) return failed("create a directory", errno, made);
+    if (std::ranges::any_of(parts, [](const Part& part) { return part.mode == group_may_read; })) {
+        QUORATE_TRY(open_as(dir, dir / pairs));
+        QUORATE_TRY(open_as(dir, made));
+    }
     for (const Part& part : parts)
         QUORATE_TRY(write_part(fs::path(made) / part.name, part));
     return fs::path(made).filename().string();
@@ -127,6 +144,12 @@ Result<void> replace_set(const fs::path& dir, const std::string& name,
     QUORATE_TRY(link_names(dir, name));
     remove_others(dir, name);
     return {};
+}
+
+Result<void> link_part(const fs::path& dir, const std::string& link, const std::string& name,
+                       const std::string& part) {
+    QUORATE_TRY(put_link(dir / link, within(name, part)));
+    return sync(dir);
 }
 
 fs::path part_of(const fs::path& dir, const std::string& name, const std::string& part) {

@@ -26,6 +26,9 @@ namespace quorate::pki {
 // lock may change files in it.
 Result<machine::FileLock> take_turn(const std::filesystem::path& dir);
 
+// Those who may enter DIR can read a part with this mode, if they are in its group.
+inline constexpr mode_t group_may_read = 0640;
+
 struct Part {
     std::string name;  // "crt" and "key" get the names DIR/NAME.crt and DIR/NAME.key
     std::string text;
@@ -36,6 +39,10 @@ struct Part {
 // names, from an earlier release or put there by hand, first become links with the same content.
 Result<void> replace_set(const std::filesystem::path& dir, const std::string& name,
                          const std::vector<Part>& parts);
+
+// Gives another part of the set the name DIR/LINK.
+Result<void> link_part(const std::filesystem::path& dir, const std::string& link,
+                       const std::string& name, const std::string& part);
 
 // The path of another part of the set; empty when the names are plain files.
 std::filesystem::path part_of(const std::filesystem::path& dir, const std::string& name,

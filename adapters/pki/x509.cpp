@@ -108,7 +108,7 @@ bool set_subject(X509* certificate, const char* common_name) {
                                           reinterpret_cast<const unsigned char*>(text), -1, -1,
                                           0) == 1;
     };
-    return add("O", "quorate") && add("CN", common_name);
+    return add("O", "quorate") && (*common_name == '\0' || add("CN", common_name));
 }
 
 bool add_extensions(X509* certificate, const Profile& profile, X509* issuer,
@@ -134,7 +134,7 @@ Certificate signed_certificate(const Order& order, EVP_PKEY* key) {
     X509* issuer = order.issuer == nullptr ? made : order.issuer->certificate.get();
     EVP_PKEY* issuer_key = order.issuer == nullptr ? key : order.issuer->key.get();
     Profile profile = profile_of(order.role);
-    if (!order.common_name.empty()) profile.common_name = order.common_name.c_str();
+    if (order.common_name) profile.common_name = order.common_name->c_str();
     const bool good =
         X509_set_version(made, X509_VERSION_3) == 1 && set_serial(made) &&
         set_life(made, profile.life, issuer, order.now) && set_subject(made, profile.common_name) &&

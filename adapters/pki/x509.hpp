@@ -5,6 +5,7 @@
 #include <openssl/x509.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +33,7 @@ struct Order {
     const Identity* issuer = nullptr;  // nullptr: the certificate signs itself
     std::vector<std::string> names = {};
     Instant now = {};
-    std::string common_name = {};  // empty: that of the role
+    std::optional<std::string> common_name = {};  // absent: that of the role; empty: it has none
 };
 // A new key with its certificate. `where`: for errors.
 Result<Identity> issue(const Order& order, const std::string& where);

@@ -151,6 +151,8 @@ quorate:
   # Programs that connect to etcd, such as [vcluster]. For each name, the agents create and renew the Secret
   # <release>-client-<name> with ca.crt, tls.crt and tls.key. See docs/kubernetes/clients.md.
   clients: []
+  # The same for programs that speak JSON to etcd, such as [patroni]. Their certificates have no common name.
+  gatewayClients: []
 
   settings: {}  # such as {unresponsive_after: 2m}; see docs/reference/settings.md
   etcd: ""  # path of another etcd binary in the container

@@ -125,6 +125,7 @@ class Refused(unittest.TestCase):
             ("controlPlane.statefulSet.security.user=1", "user"),
             ("quorate.clients={My App}", "/quorate/clients/0"),
             ("quorate.clients={a,a}", "/quorate/clients"),
+            ("quorate.gatewayClients={My App}", "/quorate/gatewayClients/0"),
             ("quorate.image.digest=sha256:12", "/quorate/image/digest"),
             ("policies.networkPolicy.enabled=maybe", "/policies/networkPolicy/enabled"),
             ("quorate.settings.unresponsive_after=soon", "/quorate/settings/unresponsive_after"),

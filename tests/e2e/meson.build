@@ -116,6 +116,16 @@ foreach release : ['3.4', '3.5', '3.6', '3.7']
     timeout: 900)
 endforeach
 
+# Named clients and authentication. Releases of etcd differ in what needs a login.
+clients_tests = executable('clients', 'clients_test.cpp',
+  include_directories: root, link_with: e2e_support, dependencies: [gtest_main_optimized, json, threads])
+foreach release : ['3.4', '3.5', '3.6', '3.7']
+  test('e2e-clients-all-' + release, clients_tests, suite: ['e2e', 'long'],
+    env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+endforeach
+test('e2e-clients', clients_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
+  env: {'QUORATE_E2E_ETCD': '3.4', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
 backup_run_tests = executable('backup_run', 'backup_run_test.cpp',
   include_directories: root, link_with: [e2e_support, adapters_backup, adapters_import],
   dependencies: [gtest_main_optimized, json, threads])

@@ -2,6 +2,7 @@
 // by its other name, and all requests go through the API server.
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <future>
 
 #include "tests/kube/support/lifecycle.hpp"
@@ -318,11 +319,25 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     cluster().must_kubectl({"delete", "pod", "client"});
 
     const std::string uid = cluster().pod_uid(0);
-    cluster().upgrade({"quorate.clients={vcluster,later}"});
+    const Ran unknown = quorate({"client", "add", "later", "--for", "gateway"});
+    EXPECT_TRUE(has(unknown.err, R"(--set-json 'quorate.gatewayClients=["later"]')"))
+        << unknown.err;
+    cluster().upgrade({"quorate.gatewayClients={later}"});
     cluster().await("the Secret of a client that was added later", [&] {
         return !object({"v1", "secrets", cluster().space(), "q-client-later"}).is_null();
     });
     EXPECT_EQ(cluster().pod_uid(0), uid);
+
+    EXPECT_TRUE(has(quorate({"auth", "enable"}).err, "client vcluster: has no etcd user"));
+    EXPECT_TRUE(has(quorate({"client", "add", "vcluster"}).out, "Mount Secret q-client-vcluster"));
+    const TempDir dir;
+    std::ofstream(dir / "password") << "s3cret\n";
+    EXPECT_EQ(
+        quorate({"client", "add", "later", "--for", "gateway", "--password-file", dir / "password"})
+            .status,
+        0);
+    EXPECT_EQ(quorate({"auth", "enable"}).status, 0);
+    EXPECT_TRUE(has(etcdctl(0, {"user", "list"}), "later\nquorate client\nroot\nvcluster"));
 }
 
 TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {

@@ -38,6 +38,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_upgrade(program);
     add_set(program);
     add_certificates(program, directory_locator);
+    add_client(program, directory_locator);
+    add_auth(program, directory_locator);
     add_run(program);
     add_control_plane(program);
     add_relay(program, directory_locator);

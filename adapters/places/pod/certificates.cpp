@@ -62,18 +62,25 @@ Result<void> await_certificates(const kube::Client& client, const Pod& pod,
 }
 
 void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                         const std::filesystem::path& list, agent::CertificatesSpec& certificates) {
-    certificates.renew = [client = std::move(client), names, list, dir = certificates.dir,
+                         const std::filesystem::path& config_map,
+                         agent::CertificatesSpec& certificates) {
+    certificates.renew = [client = std::move(client), names, config_map, dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
         Result<void> result = renew();
         const auto ca = pki::read_ca(dir);
         if (!result || !ca || !*ca) return result;
-        std::istringstream clients(read_file(list).value_or(std::nullopt).value_or(""));
-        for (std::string name; clients >> name;) {
-            const auto kept =
-                kube::ensure_client_secret(*client, names, name, **ca, clock::wall(), seconds(5));
-            if (!kept && kept.error().kind != FailureKind::refused) break;  // until the next check
-            if (!kept) result = kept;
+        for (const bool uses_gateway : {false, true}) {
+            const auto list =
+                read_file(config_map / (uses_gateway ? "gateway-clients" : "clients"));
+            std::istringstream clients(list.value_or(std::nullopt).value_or(""));
+            for (std::string name; clients >> name;) {
+                const auto kept = kube::ensure_client_secret(
+                    *client, names, name, **ca, clock::wall(), seconds(5),
+                    uses_gateway ? std::nullopt : std::optional(name));
+                // Without the API server, the next check tries again.
+                if (!kept && kept.error().kind != FailureKind::refused) return result;
+                if (!kept) result = kept;
+            }
         }
         return result;
     };

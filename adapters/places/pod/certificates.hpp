@@ -20,10 +20,11 @@ Result<void> await_certificates(const kube::Client& client, const Pod& pod,
                                 const agent::CertificatesSpec& wanted,
                                 const std::function<bool()>& in_vain, const Warn& warn);
 
-// Makes each renewal also keep the Secrets of clients. The file `list` has the names of
-// quorate.clients. The kubelet updates it, so a new client needs no restart.
+// Makes each renewal also keep the Secrets of clients. Two files in `config_map` have their names.
+// The kubelet updates these, so a new client needs no restart.
 void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
-                         const std::filesystem::path& list, agent::CertificatesSpec& certificates);
+                         const std::filesystem::path& config_map,
+                         agent::CertificatesSpec& certificates);
 
 // Writes the newest CA of the Secret to `dir`.
 Result<void> take_ca(const std::filesystem::path& dir);

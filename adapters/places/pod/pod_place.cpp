@@ -137,8 +137,7 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     if (!certified) return ends_with(Exit::failed, certified.error());
     choose_generation(config, *store_, spec_.client, pod.names, spec_.warn);
     // Only from here on: a client's Secret must not keep etcd from starting.
-    keep_client_secrets(spec_.client, pod.names, spec_.config_map / "clients",
-                        *config.certificates);
+    keep_client_secrets(spec_.client, pod.names, spec_.config_map, *config.certificates);
     config.etcd = config.backup->etcd = etcd->path;
     config.etcd_version = etcd->version;
     if (auto migrates = migration_.begin(config); !migrates)

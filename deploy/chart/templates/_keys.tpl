@@ -18,7 +18,7 @@
     "controlPlane.statefulSet.probes.startupProbe." $probe
     "controlPlane.statefulSet.resources." "limits requests"
     "policies." "centralAdmission limitRange networkPolicy podSecurityStandard resourceQuota"
-    "quorate." `admissionPolicy backup beginFrom clients controlPlane deployedEtcd etcd image initContainers monitoring
+    "quorate." `admissionPolicy backup beginFrom clients controlPlane deployedEtcd etcd gatewayClients image initContainers monitoring
         podDisruptionBudget settings terminationGracePeriodSeconds` -}}
 {{- /* Names from other charts, and keys that end up at the wrong level. */ -}}
 {{- $meant := dict

@@ -20,4 +20,12 @@ data:
   # The agents reread this file too.
   clients: {{ join " " . | quote }}
   {{- end }}
+  {{- with .Values.quorate.gatewayClients }}
+  {{- range . }}
+  {{- if has . $.Values.quorate.clients }}
+  {{- fail (printf "quorate.gatewayClients: %s is also in quorate.clients; keep it in one of them" .) }}
+  {{- end }}
+  {{- end }}
+  gateway-clients: {{ join " " . | quote }}
+  {{- end }}
 {{- end }}

@@ -77,7 +77,7 @@ rules:
     resourceNames: [{{ $name }}-client-quorate-backup]
     verbs: [get, update]
   {{- end }}
-  {{- with .Values.quorate.clients }}
+  {{- with concat (.Values.quorate.clients | default list) (.Values.quorate.gatewayClients | default list) }}
   # The certificates of quorate.clients.
   - apiGroups: [""]
     resources: [secrets]

@@ -50,7 +50,7 @@ TEST_F(CertificateVerbs, TheListSaysWhatThereIsAndWhatClientsNeed) {
     const Ran listed = quorate({"list"});
     EXPECT_EQ(listed.status, 0) << listed.err;
     for (const char* part : {"FILE", "peer.crt", "etcd server and peer connections",
-                             "quorate client", "clients need "})
+                             "quorate client", "client add NAME"})
         EXPECT_THAT(listed.out, HasSubstr(part));
     const Ran json = quorate({"list", "--output", "json"});
     EXPECT_THAT(json.out, HasSubstr("\"signed_by\": \"" + authority() + "\""));

@@ -128,7 +128,7 @@ struct ClientSecret : Release {
     Result<void> ensure(const pki::Ca& by, Span later = {},
                         const std::string& user = "admin") const {
         return ensure_client_secret(*shared_server().client(user), {"q", space}, "vcluster", by,
-                                    clock::wall() + later, test::patience);
+                                    clock::wall() + later, test::patience, "vcluster");
     }
     Json secret() const { return object("secrets", "q-client-vcluster"); }
     Json data_after(const pki::Ca& by, Span later = {}, const std::string& user = "admin") const {

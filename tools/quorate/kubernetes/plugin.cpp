@@ -29,6 +29,8 @@ void add_verbs(const Verb& program) {
     add_snapshot(program, kubectl_locator);
     add_restore(program, kubectl_locator);
     add_certificates(program, kubectl_locator);
+    add_client(program, kubectl_locator);
+    add_auth(program, kubectl_locator);
     program.add_verb("upgrade", "names the helm command that changes the image")
         .passes_on([](const auto&) { return fail(Exit::usage, upgrade_with_helm); });
     program.add_verb("set", "names the helm command that changes a setting")

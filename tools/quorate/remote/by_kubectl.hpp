@@ -25,6 +25,7 @@ class KubectlRemote final : public Remote {
     std::unique_ptr<Logs> logs() const override;
     std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
     agent::Prompt prompt() const override;
     Exit print_failure(const Failure& failure) const override;

@@ -2,6 +2,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/pki/ca.hpp"
+#include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
 
 namespace quorate::cli {
@@ -33,9 +34,13 @@ Result<CertificateListing> LocalCertificates::list() const {
 
 Result<std::string> LocalCertificates::renew() const {
     const auto renewed = QUORATE_TRY(pki::renew(folder_));
+    QUORATE_TRY(pki::renew_clients(folder_, pki::Reissue::now));
     std::string text = "reissued:";
     for (const std::string& file : renewed)
         text += " " + file;
+    const auto clients = QUORATE_TRY(pki::named_clients(folder_));
+    for (const pki::NamedClient& client : clients)
+        text += ", client " + client.name;
     return text +
            "\nnew connections use them; nothing restarts. Clients that hold copies of client.crt "
            "and client.key can use them until they expire\n";

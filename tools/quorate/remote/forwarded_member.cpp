@@ -81,7 +81,7 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     auto way = cluster.forward(*pod, client_port);
     if (!way) return tl::unexpected(way.error());
     auto member = backup::member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
-                                    scratch / "authority", scratch / "client");
+                                    {scratch / "authority"}, scratch / "client");
     if (!member) return member;
     if (auto named = name_origin(cluster, member->origin); !named)
         return tl::unexpected(named.error());

@@ -1,6 +1,7 @@
 #include "tools/quorate/remote/machine.hpp"
 
 #include "adapters/base/files.hpp"
+#include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/status.hpp"
 #include "tools/quorate/home.hpp"
@@ -22,13 +23,17 @@ class CaDirectory final : public CaStore {
         return *found;
     }
     Result<void> advance(pki::RolloutPoint point, OperationId rollout) override {
-        return pki::advance_ca(point, rollout, layout_.pki());
+        QUORATE_TRY(pki::advance_ca(point, rollout, layout_.pki()));
+        update_clients();
+        return {};
     }
     bool needs_restarts() const override {
         return !runs_no_replica(layout_) && kept_setup(layout_).value_or(machine::Setup()).tls;
     }
     Exit restart_replicas(const Operation& rollout, Span timeout) override {
-        return roll_out(remote_, {rollout.id, rollout.title}, timeout);
+        const Exit exit = roll_out(remote_, {rollout.id, rollout.title}, timeout);
+        update_clients();
+        return exit;
     }
     Result<agent::MemberReports> ask_agents() const override {
         agent::MemberReports agents;
@@ -39,6 +44,13 @@ class CaDirectory final : public CaStore {
     std::string for_clients() const override { return files_for_clients(layout_.pki()); }
 
   private:
+    // The agents would do this a moment later, but a script restarts its clients at once. The last
+    // step of a rotation is refused while it fails.
+    void update_clients() const {
+        if (auto renewed = pki::renew_clients(layout_.pki(), pki::Reissue::when_needed); !renewed)
+            warn(renewed.error().where + ": " + renewed.error().what);
+    }
+
     MachineRemote& remote_;
     const machine::Layout& layout_;
 };

@@ -25,6 +25,7 @@ class MachineRemote final : public LocalRemote {
     Result<ServingMember> member(MemberChoice choice) override;
     std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
 };
 

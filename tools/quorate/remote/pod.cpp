@@ -8,6 +8,7 @@
 #include "adapters/http/client.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/places/pod/certificates.hpp"
+#include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -100,6 +101,10 @@ std::unique_ptr<Certificates> PodRemote::certificates() const {
 }
 
 Result<std::unique_ptr<CaStore>> PodRemote::ca_store(const std::string& verb) {
+    return refused("is in a pod; use kubectl quorate " + verb, layout().root());
+}
+
+Result<std::unique_ptr<Clients>> PodRemote::clients(const std::string& verb) {
     return refused("is in a pod; use kubectl quorate " + verb, layout().root());
 }
 

@@ -1,7 +1,7 @@
 // A cluster as a command sees it, wherever it runs: on this machine (machine.hpp), around this pod
 // (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
-// all of them. What only some verbs need is in parts of its own: logs.hpp, certificates.hpp and
-// restores.hpp.
+// all of them. What only some verbs need is in parts of its own: logs.hpp, certificates.hpp,
+// restores.hpp and tools/quorate/clients/clients.hpp.
 //
 //     const auto target = find_remote(arguments, Needs::agents);
 //     if (!target) return target.error();
@@ -28,6 +28,7 @@ namespace quorate::cli {
 
 class CaStore;
 class Certificates;
+class Clients;
 class Logs;
 class Restores;
 using backup::ServingMember;
@@ -88,6 +89,7 @@ class Remote {
     virtual std::unique_ptr<Logs> logs() const = 0;
     virtual std::unique_ptr<Certificates> certificates() const = 0;
     virtual Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) = 0;
+    virtual Result<std::unique_ptr<Clients>> clients(const std::string& verb) = 0;
     virtual Result<std::unique_ptr<Restores>> restores(const std::string& verb) const = 0;
 
     // Where the person types commands; it spells next steps (adapters/status/prompt.hpp).

@@ -49,8 +49,8 @@ Exit print_certificates(const Remote& target, const CertificateFolder& folder,
     if (printed(format, json_of_folder(folder))) return Exit::ok;
     std::cout << render_table(rows_of_folder(folder));
     if (folder.ca_stage == "settled")
-        std::cout << "clients need " << folder.directory
-                  << "/ca.crt and a certificate with its key, such as client.crt and client.key";
+        std::cout << "to give a program a certificate of its own, run: "
+                  << target.command("client add NAME");
     else if (folder.ca_stage == "next-is-trusted")
         std::cout << "the CA is being replaced; continue with "
                   << target.command("certificates rotate", " --authority");

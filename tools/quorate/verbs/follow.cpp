@@ -23,6 +23,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -55,7 +56,7 @@ struct FollowArguments {
     std::string dir = default_dir();
     std::string store;
     std::string endpoint;
-    std::string keys;
+    backup::EtcdAccess access;
     std::vector<std::string> public_keys;
     std::string schedule = "24h";
     std::string prove_every = "5m";
@@ -124,7 +125,7 @@ fs::path workplace_of_backup(const FollowArguments& arguments, const Remote& tar
 // An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
 Result<ServingMember> member_without_loss(const FollowArguments& arguments,
                                           const fs::path& scratch) {
-    auto member = backup::member_at(arguments.endpoint, arguments.keys, scratch);
+    auto member = backup::member_at(arguments.endpoint, arguments.access, scratch);
     if (!member || !member->port) return member;
     const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
     if (auto agreed = check_consent(losses, arguments.give_up, arguments.endpoint); !agreed)
@@ -218,10 +219,7 @@ void add_follow(const Verb& snapshot) {
     verb.add_option(
         "--endpoint", arguments->endpoint,
         "client URL of an etcd to use instead of this cluster, such as https://db:2379");
-    verb.add_option(
-            "--keys", arguments->keys,
-            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
-        .needs("--endpoint");
+    add_etcd_access(verb, arguments->access);
     verb.add_option("--schedule", arguments->schedule,
                     "when to take a new snapshot: an interval (6h) or a cron schedule "
                     "(@daily, \"0 3 * * *\")")

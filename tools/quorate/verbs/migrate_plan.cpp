@@ -295,8 +295,10 @@ Option add_source(const Verb& verb, migration::MigrationSource& source) {
     verb.add_option(
         "--keys", source.keys,
         "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
+    verb.add_option("--user", source.user, "for an etcd source: a user with the role root");
     verb.add_option("--password-file", source.password_file,
-                    "file with the database password; default: PGPASSWORD or MYSQL_PWD");
+                    "file with the password of that user, or of the database; default for a "
+                    "database: PGPASSWORD or MYSQL_PWD");
     return verb.add_option("source", source.place, migration::migration_source_help);
 }
 

@@ -8,6 +8,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/stopped_member.hpp"
+#include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
@@ -29,7 +30,7 @@ struct CreateArguments : TargetArguments {
     Consent give_up;
     // Instead of the cluster.
     std::string endpoint;
-    std::string keys;
+    backup::EtcdAccess access;
     std::string data;
     std::string etcd;
 };
@@ -116,7 +117,7 @@ Exit create_from_any_etcd(const CreateArguments& arguments) {
     const Scratch scratch(scratch_path(workplace, "snapshot"));
     return create_snapshot(arguments, workplace, [&] {
         return arguments.data.empty()
-                   ? backup::member_at(arguments.endpoint, arguments.keys, scratch.path())
+                   ? backup::member_at(arguments.endpoint, arguments.access, scratch.path())
                    : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
                                             arguments.give_up);
     });
@@ -141,10 +142,7 @@ void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
     verb.add_option(
         "--endpoint", arguments->endpoint,
         "client URL of an etcd to use instead of this cluster, such as https://db:2379");
-    verb.add_option(
-            "--keys", arguments->keys,
-            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
-        .needs("--endpoint");
+    add_etcd_access(verb, arguments->access);
     verb.add_option("--data", arguments->data,
                     "data directory of a stopped member, or DIR/replica-K")
         .excludes({"--endpoint"});

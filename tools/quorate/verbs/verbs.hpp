@@ -16,6 +16,8 @@ void add_wait(const Verb& program, NewLocator new_locator);
 void add_abort(const Verb& program, NewLocator new_locator);
 void add_log(const Verb& program, NewLocator new_locator);
 void add_certificates(const Verb& program, NewLocator new_locator);
+void add_client(const Verb& program, NewLocator new_locator);
+void add_auth(const Verb& program, NewLocator new_locator);
 void add_explain(const Verb& program, NewLocator new_locator);
 void add_explain_also_of_files(const Verb& program, NewLocator new_locator);
 void add_report(const Verb& program, NewLocator new_locator);

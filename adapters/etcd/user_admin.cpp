@@ -1,0 +1,119 @@
+#include "adapters/etcd/user_admin.hpp"
+
+#include <string_view>
+#include <utility>
+
+#include "adapters/etcd/methods.hpp"
+#include "adapters/etcd/texts.hpp"
+
+namespace quorate::etcd {
+namespace {
+
+// etcd hashes a password with bcrypt, which is slow on purpose.
+constexpr Span user_admin_deadline = seconds(30);
+
+// nullopt: etcd's error contains `harmless`.
+template <class Request, class Response>
+Result<std::optional<Response>> ask(Link& link, const std::string& url,
+                                    Method<Request, Response> method, const Request& request,
+                                    std::string_view harmless = {}) {
+    auto answer = call(link, method, request, deadline_after(user_admin_deadline));
+    if (auto* response = std::get_if<Response>(&answer)) return std::optional(std::move(*response));
+    const auto* no = std::get_if<Refused>(&answer);
+    const std::string text = no != nullptr ? no->text : std::get<Unknown>(answer).text;
+    if (!harmless.empty() && text.find(harmless) != std::string::npos) return std::nullopt;
+    if (no != nullptr && no->refusal != Refusal::not_reachable) return refused(text, url);
+    return unavailable(text + "; the command is safe to repeat", url);
+}
+
+pb::AuthNameRequest named(const std::string& name) {
+    pb::AuthNameRequest request;
+    request.set_name(name);
+    return request;
+}
+
+pb::AuthUserRequest with_password(const std::string& user, const std::string& password) {
+    pb::AuthUserRequest request;
+    request.set_name(user);
+    request.set_password(password);
+    return request;
+}
+
+}  // namespace
+
+Result<UserAdmin> UserAdmin::at(const ClientPort& port) {
+    const Url url = QUORATE_TRY(parse_url(port.url));
+    auto link = Link::create(url, port.tls);
+    if (!link) return tl::unexpected(link.error());
+    return UserAdmin(std::move(*link), port.url);
+}
+
+Result<std::vector<std::string>> UserAdmin::users() const {
+    const auto listed = QUORATE_TRY(ask(*link_, url_, methods::user_list, {}));
+    return std::vector<std::string>(listed->users().begin(), listed->users().end());
+}
+
+Result<void> UserAdmin::add_user(const std::string& user,
+                                 const std::optional<std::string>& password) const {
+    pb::AuthUserRequest request = with_password(user, password.value_or(""));
+    request.mutable_options()->set_no_password(!password);
+    const auto added = QUORATE_TRY(ask(*link_, url_, methods::user_add, request, "already exists"));
+    if (added || !password) return {};
+    QUORATE_TRY(ask(*link_, url_, methods::user_change_password, with_password(user, *password)));
+    return {};
+}
+
+Result<void> UserAdmin::delete_user(const std::string& user) const {
+    QUORATE_TRY(ask(*link_, url_, methods::user_delete, named(user), "not found"));
+    return {};
+}
+
+Result<void> UserAdmin::grant_role(const std::string& user, const std::string& role) const {
+    pb::AuthUserGrantRoleRequest request;
+    request.set_user(user);
+    request.set_role(role);
+    QUORATE_TRY(ask(*link_, url_, methods::user_grant_role, request));
+    return {};
+}
+
+Result<void> UserAdmin::add_role(const std::string& role) const {
+    QUORATE_TRY(ask(*link_, url_, methods::role_add, named(role), "already exists"));
+    return {};
+}
+
+Result<void> UserAdmin::delete_role(const std::string& role) const {
+    QUORATE_TRY(ask(*link_, url_, methods::role_delete, named(role), "not found"));
+    return {};
+}
+
+Result<std::vector<std::string>> UserAdmin::prefixes_of(const std::string& role) const {
+    const auto found = QUORATE_TRY(ask(*link_, url_, methods::role_get, named(role), "not found"));
+    std::vector<std::string> prefixes;
+    if (!found) return prefixes;
+    for (const pb::Permission& permission : found->perm())
+        prefixes.push_back(permission.key() == smallest_key ? "" : permission.key());
+    return prefixes;
+}
+
+Result<void> UserAdmin::allow(const std::string& role, const std::string& prefix) const {
+    pb::AuthRoleGrantPermissionRequest request;
+    request.set_name(role);
+    pb::Permission& permission = *request.mutable_perm();
+    permission.set_permtype(pb::Permission::READWRITE);
+    permission.set_key(prefix.empty() ? std::string(smallest_key) : prefix);
+    permission.set_range_end(prefix_end(prefix));
+    QUORATE_TRY(ask(*link_, url_, methods::role_grant_permission, request));
+    return {};
+}
+
+Result<void> UserAdmin::enable_authentication() const {
+    QUORATE_TRY(ask(*link_, url_, methods::auth_enable, {}));
+    return {};
+}
+
+Result<void> UserAdmin::disable_authentication() const {
+    QUORATE_TRY(ask(*link_, url_, methods::auth_disable, {}));
+    return {};
+}
+
+}  // namespace quorate::etcd

@@ -1,0 +1,160 @@
+#include "adapters/pki/clients.hpp"
+
+#include <grp.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+
+#include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/pki/credentials.hpp"
+#include "adapters/pki/file_set.hpp"
+
+namespace quorate::pki {
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path file_of_client(const fs::path& pki, const std::string& name) {
+    return pki / "clients" / (name + ".json");
+}
+
+Result<Ca> signing_ca(const fs::path& pki) {
+    const auto ca = QUORATE_TRY(read_ca(pki));
+    if (!ca) return refused("has no ca.crt and ca.key", pki);
+    return *ca;
+}
+
+// A user that can change the directory could have the agents write files elsewhere, through a link.
+Result<void> check_is_own(const fs::path& directory) {
+    struct stat found {};
+    if (::stat(directory.c_str(), &found) != 0) return failed("inspect", errno, directory);
+    if (!S_ISDIR(found.st_mode)) return refused("is not a directory", directory);
+    if (found.st_uid != ::geteuid() || (found.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+        return refused("can be changed by another user; use a directory that only you can change",
+                       directory);
+    return {};
+}
+
+Result<void> renew_client(const NamedClient& client, const Ca& ca, Reissue when, Instant now) {
+    const fs::path& directory = client.directory;
+    QUORATE_TRY(check_is_own(directory));
+    const auto text_of_file = [&](const char* name) {
+        return read_file(directory / name).value_or(std::nullopt).value_or("");
+    };
+    const Credentials held{text_of_file("ca.crt"), text_of_file("tls.crt"),
+                           text_of_file("tls.key")};
+    const auto common_name = client.uses_gateway ? std::nullopt : std::optional(client.name);
+    const Credentials wanted =
+        QUORATE_TRY(renewed(when == Reissue::now ? Credentials{} : held, common_name, ca, now));
+    if (wanted == held) return {};
+    QUORATE_TRY(replace_set(directory, "tls",
+                            {{"crt", wanted.certificate, group_may_read},
+                             {"key", wanted.key, group_may_read},
+                             {"cas", wanted.cas, group_may_read}}));
+    return link_part(directory, "ca.crt", "tls", "cas");
+}
+
+Result<void> check_is_free(const NamedClient& client, const std::vector<NamedClient>& known) {
+    if (std::ranges::find(known, client) != known.end()) return {};
+    for (const NamedClient& other : known)
+        if (other.name == client.name || other.directory == client.directory)
+            return refused("client " + other.name + " exists there, as a client of " +
+                               (other.uses_gateway ? "the HTTP gateway" : "gRPC") +
+                               "; remove it first, or choose another name and directory",
+                           other.directory);
+    const auto names = QUORATE_TRY(quorate::names_in(client.directory));
+    // A client that was removed leaves its files behind.
+    if (!names.empty() && part_of(client.directory, "tls", "crt").empty())
+        return refused("is not empty; use a directory of its own for each client",
+                       client.directory);
+    return {};
+}
+
+Result<gid_t> id_of_group(const std::string& name) {
+    group entry{};
+    group* found = nullptr;
+    std::vector<char> buffer(1 << 20);  // for the names of all its members
+    ::getgrnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+    if (found == nullptr) return refused("there is no such group", "--group " + name);
+    return entry.gr_gid;
+}
+
+// New files get the group of the directory.
+Result<void> share_with(gid_t group, const fs::path& directory) {
+    if (::chown(directory.c_str(), ::geteuid(), group) != 0)
+        return failed("change the group", errno, directory);
+    if (::chmod(directory.c_str(), 02750) != 0)
+        return failed("change the permissions", errno, directory);
+    return {};
+}
+
+}  // namespace
+
+bool is_client_name(const std::string& name) {
+    return !name.empty() && name.size() <= 63 && name.front() != '-' && name.back() != '-' &&
+           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
+Result<std::vector<NamedClient>> named_clients(const fs::path& pki) {
+    std::vector<NamedClient> clients;
+    const auto files = QUORATE_TRY(quorate::names_in(pki / "clients"));
+    for (const fs::path file : files) {
+        if (file.extension() != ".json") continue;
+        const fs::path path = pki / "clients" / file;
+        const nlohmann::json json = json_in(QUORATE_TRY(read_file(path)).value_or(""));
+        const fs::path directory = text_field(json, "/directory");
+        if (!directory.is_absolute() || !field(json, "/uses_gateway").is_boolean())
+            return refused("is damaged; move it away, and add that client again", path);
+        clients.push_back({file.stem(), field(json, "/uses_gateway").get<bool>(), directory});
+    }
+    return clients;
+}
+
+Result<void> add_client(const fs::path& pki, const NamedClient& client, const std::string& group) {
+    const auto turn = take_turn(pki);
+    if (!turn) return tl::unexpected(turn.error());
+    const Ca ca = QUORATE_TRY(signing_ca(pki));
+    if (present(client.directory)) QUORATE_TRY(check_is_own(client.directory));
+    const auto known = QUORATE_TRY(named_clients(pki));
+    QUORATE_TRY(check_is_free(client, known));
+    const gid_t readers = group.empty() ? 0 : QUORATE_TRY(id_of_group(group));
+    if (!present(client.directory)) QUORATE_TRY(make_directory(client.directory));
+    if (!group.empty()) QUORATE_TRY(share_with(readers, client.directory));
+    QUORATE_TRY(make_directory(pki / "clients"));
+    QUORATE_TRY(replace_file(file_of_client(pki, client.name),
+                             json_line({{"directory", client.directory.string()},
+                                        {"uses_gateway", client.uses_gateway}}) +
+                                 "\n"));
+    return renew_client(client, ca, group.empty() ? Reissue::when_needed : Reissue::now,
+                        clock::wall());
+}
+
+Result<void> remove_client(const fs::path& pki, const std::string& name) {
+    const auto turn = take_turn(pki);
+    if (!turn) return tl::unexpected(turn.error());
+    return remove_tree(file_of_client(pki, name));
+}
+
+Result<void> renew_clients(const fs::path& pki, Reissue when, std::optional<Instant> now) {
+    if (!present(pki / "clients")) return {};
+    const auto turn = take_turn(pki);
+    if (!turn) return tl::unexpected(turn.error());
+    const auto clients = QUORATE_TRY(named_clients(pki));
+    const Ca ca = QUORATE_TRY(signing_ca(pki));
+    Result<void> result;
+    for (const NamedClient& client : clients) {
+        auto done = renew_client(client, ca, when, now.value_or(clock::wall()));
+        if (done) continue;
+        done.error().where = "client " + client.name + ": " + done.error().where;
+        result = done;
+    }
+    return result;
+}
+
+}  // namespace quorate::pki

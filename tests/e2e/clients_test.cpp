@@ -1,0 +1,295 @@
+// Named clients and etcd's authentication: real programs run with the settings that `client add`
+// prints, and Quorate logs in to another etcd.
+#include <grp.h>
+#include <gtest/gtest.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <fstream>
+#include <sstream>
+
+#include "tests/e2e/support/cluster.hpp"
+#include "tests/e2e/support/control_plane.hpp"
+#include "tests/support/free_port.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct NamedClients : testing::Test {
+    using Words = std::vector<std::string>;
+
+    NamedClients() { std::ofstream(password_file) << "s3cret\n"; }
+
+    std::string must(const Words& words) const {
+        const Ran ran = cluster.command(words);
+        EXPECT_EQ(ran.status, 0) << words.front() << ": " << ran.err;
+        return ran.out;
+    }
+    // One line on stderr, with this text in it.
+    void expect_refusal(const Words& words, int status, const std::string& text) const {
+        const Ran ran = cluster.command(words);
+        EXPECT_EQ(ran.status, status) << ran.err;
+        EXPECT_NE(ran.err.find(text), std::string::npos) << ran.err;
+        EXPECT_EQ(ran.err.find('\n') + 1, ran.err.size()) << ran.err;
+    }
+    static Ran with(const std::string& settings, const std::string& script) {
+        return run({"sh", "-ec", settings + script});
+    }
+    Ran as_administrator(const std::string& script) const {
+        return with(text_of(cluster.layout().client_env()), script);
+    }
+    fs::path files_of(const std::string& client) const {
+        return cluster.layout().root() / "clients" / client;
+    }
+
+    const TempDir dir;
+    const fs::path password_file = dir / "password";
+    Cluster cluster{{.replicas = 1, .policy = "parallel", .set = {}}};
+};
+
+TEST_F(NamedClients, HaveOnlyTheirOwnKeysOnceAuthenticationIsOn) {
+    const std::string shop = must({"client", "add", "shop", "--prefix", "/shop/"});
+    EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
+    must({"auth", "enable"});
+    must({"auth", "enable"});
+    EXPECT_EQ(must({"client", "add", "shop"}), shop) << "the second time gives no more rights";
+    EXPECT_EQ(with(shop, "etcdctl put /shop/a x").status, 0);
+    EXPECT_NE(with(shop, "etcdctl put /other x").err.find("permission denied"), std::string::npos);
+    EXPECT_NE(with(shop, "etcdctl auth disable").status, 0);
+
+    cluster.scale(2);
+    cluster.await_steady(2);
+
+    must({"client", "remove", "shop"});
+    EXPECT_NE(with(shop, "etcdctl put /shop/a x").status, 0);
+    EXPECT_EQ(must({"client", "list", "--output", "json"}), "[]\n");
+    must({"auth", "disable"});
+    EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
+}
+
+TEST_F(NamedClients, KeepWorkingWhenTheCaIsReplaced) {
+    const std::string shop = must({"client", "add", "shop"});
+    must({"certificates", "rotate", "--authority"});
+    must({"certificates", "rotate", "--authority", "--finish"});
+    EXPECT_EQ(with(shop, "etcdctl put a x").status, 0);
+    EXPECT_EQ(text_of(files_of("shop") / "ca.crt"), text_of(cluster.layout().pki() / "ca.crt"));
+}
+
+TEST_F(NamedClients, AreRepairedByTheAgentsOrNamedInTheStatus) {
+    const std::string shop = must({"client", "add", "shop"});
+    std::ofstream(files_of("shop") / "tls.crt") << "damaged";
+    must({"client", "add", "other"});  // a change of the list makes the agents look at once
+    cluster.await("a new certificate", [&] { return with(shop, "etcdctl put a x").status == 0; });
+    fs::remove_all(files_of("shop"));
+    must({"client", "remove", "other"});
+    cluster.await("a warning", [&] {
+        return cluster.command({"status"}).out.find("client shop") != std::string::npos;
+    });
+}
+
+TEST_F(NamedClients, AreNeverLockedOutByAuthEnable) {
+    as_administrator("etcdctl put /service/pg/leader n1; etcdctl put /service/pg/config {}");
+    expect_refusal({"auth", "enable"}, 5, "client add patroni");
+    must({"client", "add", "patroni"});
+    expect_refusal({"auth", "enable"}, 5, "client patroni: has no etcd user");
+    EXPECT_EQ(as_administrator("etcdctl user list").out, "");
+}
+
+TEST_F(NamedClients, BadInputChangesNothing) {
+    const std::string free = dir / "free";
+    must({"client", "add", "shop"});
+    expect_refusal({"client", "add", "My App"}, 2, "lowercase");
+    expect_refusal({"client", "add", "root"}, 2, "administrator");
+    expect_refusal({"client", "add", "k3s", "--prefix", "/a"}, 2, "needs all keys");
+    expect_refusal({"client", "add", "a", "--password-file", password_file}, 2, "--for gateway");
+    expect_refusal({"client", "add", "patroni", "--password-file", free}, 2, "no such file");
+    expect_refusal({"client", "add", "shop", "--for", "gateway"}, 5, "remove it first");
+    expect_refusal({"client", "add", "a", "--to", files_of("shop")}, 5, "client shop exists");
+    expect_refusal({"client", "add", "a", "--to", dir.path()}, 5, "is not empty");
+    expect_refusal({"client", "add", "a", "--to", "/tmp"}, 5, "another user");
+    expect_refusal({"client", "add", "a", "--to", free, "--group", "no-such"}, 5, "no such group");
+    expect_refusal({"client", "remove", "a"}, 5, "no such client");
+    EXPECT_FALSE(fs::exists(free));
+    EXPECT_EQ(as_administrator("etcdctl user list").out, "shop\n");
+    EXPECT_EQ(nlohmann::json::parse(must({"client", "list", "--output", "json"})).size(), 1U);
+}
+
+// Patroni with its PostgreSQL. Neither runs as root, so then they drop their privileges.
+class Patroni {
+  public:
+    explicit Patroni(fs::path dir) : dir_(std::move(dir)) {
+        fs::create_directory(dir_);
+        fs::permissions(dir_.parent_path(), fs::perms::others_exec, fs::perm_options::add);
+        fs::permissions(dir_, fs::perms::all);
+    }
+    // A Patroni that is paused leaves its PostgreSQL running.
+    ~Patroni() {
+        process_.stop(SIGTERM);
+        const pid_t postgres = std::atoi(text_of(dir_ / "data/postmaster.pid").c_str());
+        if (postgres > 0 && ::kill(postgres, SIGQUIT) == 0)
+            eventually([&] { return !alive(postgres); });
+    }
+
+    static std::string group() {
+        return ::getgrgid(::geteuid() == 0 ? ::getpwnam(user)->pw_gid : ::getegid())->gr_name;
+    }
+    void start(const std::string& etcd_settings) {
+        const fs::path programs = fs::directory_iterator("/usr/lib/postgresql")->path() / "bin";
+        const std::string postgres = "127.0.0.1:" + std::to_string(free_port());
+        std::ofstream(dir_ / "patroni.yml")
+            << "scope: pg\nname: n1\nrestapi: {listen: " << api_ << ", connect_address: " << api_
+            << "}\nbootstrap:\n  dcs: {ttl: 30, loop_wait: 1, retry_timeout: 10}\n"
+               "  initdb: [no-sync]\n  pg_hba: [host all all 127.0.0.1/32 trust]\n"
+               "postgresql:\n  listen: "
+            << postgres << "\n  connect_address: " << postgres << "\n  data_dir: " << dir_ / "data"
+            << "\n  bin_dir: " << programs << "\n  pgpass: " << dir_ / "pgpass"
+            << "\n  parameters: {unix_socket_directories: '', fsync: 'off'}\n"
+               "  authentication: {superuser: {username: postgres}, replication: {username: r}}\n"
+            << etcd_settings << "  password: s3cret\n";
+        restart();
+    }
+    void restart() {
+        if (process_.pid() != 0) process_.stop(SIGTERM);
+        std::vector<std::string> command{"patroni", dir_ / "patroni.yml"};
+        if (::geteuid() == 0)
+            command.insert(command.begin(), {"setpriv", std::string("--reuid=") + user,
+                                             "--regid=" + group(), "--clear-groups"});
+        process_.start(command, dir_ / "patroni.log");
+    }
+    Ran control(const std::string& verb) const {
+        return run({"patronictl", "--config-file", dir_ / "patroni.yml", verb, "--wait"});
+    }
+    // It reaches etcd, and holds the leader key, in several more of its cycles.
+    bool goes_on_leading() const {
+        const std::size_t before = cycles_as_leader();
+        return eventually([&] { return cycles_as_leader() >= before + 3; });
+    }
+    std::string log() const { return text_of(dir_ / "patroni.log"); }
+
+  private:
+    std::size_t cycles_as_leader() const {
+        std::istringstream lines(log());
+        std::size_t cycles = 0;
+        for (std::string line; std::getline(lines, line);)
+            cycles += line.ends_with("the leader with the lock") ? 1U : 0U;
+        return cycles;
+    }
+
+    static constexpr const char* user = "nobody";
+
+    fs::path dir_;
+    std::string api_ = "127.0.0.1:" + std::to_string(free_port());
+    Process process_;
+};
+
+TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
+    if (etcd_release()->version >= Version{3, 5, 0} &&
+        run({"patroni", "--version"}).out.starts_with("patroni 3."))
+        GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/machine/clients.md)";
+    Patroni patroni(dir / "patroni");
+    patroni.start(must({"client", "add", "patroni", "--password-file", password_file, "--to",
+                        dir / "etcd", "--group", Patroni::group()}));
+    ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    expect_refusal({"auth", "enable"}, 5, "patronictl pause");
+    ASSERT_EQ(patroni.control("pause").status, 0);
+    must({"auth", "enable"});
+    patroni.restart();
+    ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    ASSERT_EQ(patroni.control("resume").status, 0);
+    must({"auth", "enable"});
+    must({"set", "quota=3GiB"});  // the member restarts, and forgets the token
+    ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    EXPECT_EQ(patroni.log().find("Demoting"), std::string::npos) << patroni.log();
+}
+
+using LongNamedClients = NamedClients;
+
+TEST_F(LongNamedClients, AnApiServerRunsWithThePrintedFlagsAndAuthentication) {
+    if (ControlPlane::programs().empty())
+        GTEST_SKIP() << "no Kubernetes: run tools/kube-versions ci";
+    const std::string printed = must({"client", "add", "kube-apiserver"});
+    must({"auth", "enable"});
+    std::istringstream line(printed.substr(printed.find("--etcd-servers")));
+    ControlPlane kube(dir.path());
+    kube.start_api_server(Words(std::istream_iterator<std::string>(line), {}));
+    EXPECT_EQ(kube.kubectl({"create", "namespace", "shop"}).status, 0);
+}
+
+// It has the key /a, and the user root with the password of `password_file`.
+struct EtcdWithPassword : NamedClients {
+    void start(const Words& more = {}) {
+        Words words{cluster.etcd(),
+                    "--data-dir",
+                    dir / "data",
+                    "--listen-client-urls",
+                    url,
+                    "--advertise-client-urls",
+                    url,
+                    "--listen-peer-urls",
+                    "http://127.0.0.1:" + std::to_string(free_port())};
+        words.insert(words.end(), more.begin(), more.end());
+        other.start(words, dir / "etcd.log");
+        ASSERT_TRUE(eventually([&] { return etcdctl("put /a x").status == 0; }));
+        for (const char* step :
+             {"user add root:s3cret", "user grant-role root root", "auth enable"})
+            ASSERT_EQ(etcdctl(step).status, 0) << step;
+    }
+    Ran etcdctl(const std::string& words) const {
+        const fs::path ca = cluster.layout().pki() / "ca.crt";
+        return with("", "etcdctl --endpoints " + url + " " + words +
+                            (url.starts_with("https") ? " --cacert " + ca.string() : ""));
+    }
+    Ran snapshot(const Words& more) const {
+        Words words{quorate_binary(), "snapshot", "create", "file://" + (dir / "store").string(),
+                    "--endpoint",     url};
+        words.insert(words.end(), more.begin(), more.end());
+        return run(words);
+    }
+
+    std::string url = "http://127.0.0.1:" + std::to_string(free_port());
+    Process other;
+};
+
+TEST_F(EtcdWithPassword, IsMigrated) {
+    ASSERT_NO_FATAL_FAILURE(start());
+    expect_refusal({"migrate", "plan", url}, 2, "give --user and --password-file");
+    const auto plan =
+        nlohmann::json::parse(must({"migrate", "plan", url, "--user", "root", "--password-file",
+                                    password_file, "--output", "json"}));
+    must({"migrate", "apply", "--token", plan["token"]});
+    EXPECT_EQ(as_administrator("etcdctl get /a --print-value-only").out, "x\n");
+    EXPECT_NE(etcdctl("--user root:s3cret put /a y").status, 0) << "the old store is closed";
+}
+
+TEST_F(EtcdWithPassword, GivesASnapshotOverTlsWithoutAClientCertificate) {
+    const fs::path pki = cluster.layout().pki();
+    url.insert(4, "s");
+    ASSERT_NO_FATAL_FAILURE(
+        start({"--cert-file", pki / "peer.crt", "--key-file", pki / "peer.key"}));
+    fs::create_directory(dir / "store");
+    fs::create_directory(dir / "keys");
+    fs::copy_file(pki / "ca.crt", dir / "keys/ca.crt");
+    const Words login{"--keys", dir / "keys", "--user", "root", "--password-file", password_file};
+    const Ran taken = snapshot(login);
+    EXPECT_NE(taken.out.find("1 key"), std::string::npos) << taken.out << taken.err;
+    std::ofstream(password_file) << "wrong\n";
+    const Ran refused = snapshot(login);
+    EXPECT_EQ(refused.status, 5);
+    EXPECT_NE(refused.err.find("refuses the user root"), std::string::npos) << refused.err;
+}
+
+TEST_F(EtcdWithPassword, IsLoggedInToAgainWhenItHasForgottenTheToken) {
+    ASSERT_NO_FATAL_FAILURE(start());
+    const auto client = etcd::Client::create({url, "", "", etcd::Login{"root", "s3cret"}}, {});
+    const auto put = [&] { return (*client)->put("/a", "y", seconds(60)); };
+    ASSERT_TRUE(std::holds_alternative<Revision>(put()));
+    ASSERT_EQ(etcdctl("--user root:s3cret auth disable").status, 0);
+    ASSERT_EQ(etcdctl("auth enable").status, 0);
+    EXPECT_TRUE(std::holds_alternative<Revision>(put()));
+}
+
+}  // namespace
+}  // namespace quorate::e2e

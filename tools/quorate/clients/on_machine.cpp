@@ -1,0 +1,60 @@
+// MachineRemote::clients(): the files of each client are in a directory on this machine.
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/status/merge.hpp"
+#include "tools/quorate/clients/clients.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/machine.hpp"
+
+namespace quorate::cli {
+namespace {
+
+class ClientDirectories final : public Clients {
+  public:
+    explicit ClientDirectories(MachineRemote& remote) : remote_(remote), layout_(remote.layout()) {}
+
+    Result<std::vector<ClientRow>> list() const override {
+        const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
+        std::vector<ClientRow> rows;
+        for (const pki::NamedClient& client : clients)
+            rows.push_back({client, client.directory});
+        return rows;
+    }
+
+    Result<ClientAccess> add(pki::NamedClient client, const std::string& group) override {
+        if (client.directory.empty()) client.directory = QUORATE_TRY(directory_of(client.name));
+        ClientAccess access{client.directory, {}, {}};
+        const ClusterStatus status = QUORATE_TRY(remote_.status());
+        for (const MemberReport& member : status.members)
+            if (!member.client_url.empty() && member.ordinal.value < status.desired)
+                access.endpoints.push_back(member.client_url);
+        QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
+        return access;
+    }
+
+    Result<std::string> remove(const ClientRow& row) override {
+        QUORATE_TRY(pki::remove_client(layout_.pki(), row.client.name));
+        return "its files stay in " + row.kept_in + ", and are no longer renewed";
+    }
+
+  private:
+    Result<std::filesystem::path> directory_of(const std::string& name) const {
+        const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
+        for (const pki::NamedClient& client : clients)
+            if (client.name == name) return client.directory;
+        return layout_.root() / "clients" / name;
+    }
+
+    MachineRemote& remote_;
+    const machine::Layout& layout_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Clients>> MachineRemote::clients(const std::string&) {
+    QUORATE_TRY(check_owner());
+    if (!QUORATE_TRY(machine::kept_setup(layout())).tls)
+        return refused("runs without TLS, so neither clients nor agents have certificates", name());
+    return std::make_unique<ClientDirectories>(*this);
+}
+
+}  // namespace quorate::cli

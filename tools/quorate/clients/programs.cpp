@@ -1,0 +1,80 @@
+#include "tools/quorate/clients/programs.hpp"
+
+#include "adapters/base/wording.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
+
+namespace quorate::cli {
+namespace {
+
+std::string endpoint_list(const ClientAccess& access) {
+    std::string list;
+    for (const std::string& endpoint : access.endpoints)
+        list += (list.empty() ? "" : ",") + endpoint;
+    return list;
+}
+
+std::string shell_path(const ClientAccess& access, const char* file) {
+    return as_word(access.directory / file);
+}
+
+// A string of JSON is one of YAML too.
+std::string yaml_path(const ClientAccess& access, const char* file) {
+    return json_line((access.directory / file).string());
+}
+
+std::string file_flags(const std::string& stem, const ClientAccess& access) {
+    return " --" + stem + "-cafile=" + shell_path(access, "ca.crt") + " --" + stem +
+           "-certfile=" + shell_path(access, "tls.crt") + " --" + stem +
+           "-keyfile=" + shell_path(access, "tls.key") + "\n";
+}
+
+std::string for_etcdctl(const std::string&, const ClientAccess& access) {
+    return "export ETCDCTL_ENDPOINTS=" + endpoint_list(access) +
+           "\nexport ETCDCTL_CACERT=" + shell_path(access, "ca.crt") +
+           "\nexport ETCDCTL_CERT=" + shell_path(access, "tls.crt") +
+           "\nexport ETCDCTL_KEY=" + shell_path(access, "tls.key") + "\n";
+}
+
+std::string for_kube_apiserver(const std::string&, const ClientAccess& access) {
+    return "kube-apiserver --etcd-servers=" + endpoint_list(access) + file_flags("etcd", access);
+}
+
+std::string for_k3s(const std::string&, const ClientAccess& access) {
+    return "k3s server --datastore-endpoint=" + endpoint_list(access) +
+           file_flags("datastore", access);
+}
+
+std::string for_patroni(const std::string& user, const ClientAccess& access) {
+    std::string text = "etcd3:\n  protocol: https\n  hosts:\n";
+    for (const std::string& endpoint : access.endpoints)
+        text += "    - " + endpoint.substr(endpoint.find("//") + 2) + "\n";
+    return text + "  cacert: " + yaml_path(access, "ca.crt") +
+           "\n  cert: " + yaml_path(access, "tls.crt") +
+           "\n  key: " + yaml_path(access, "tls.key") + "\n  username: " + json_line(user) +
+           "\n  # Add its password here, or set PATRONI_ETCD3_PASSWORD.\n";
+}
+
+std::string for_gateway(const std::string& user, const ClientAccess& access) {
+    return "# With authentication on, get a token for the user " + user +
+           " from /v3/auth/authenticate.\ncurl --cacert " + shell_path(access, "ca.crt") +
+           " --cert " + shell_path(access, "tls.crt") + " --key " + shell_path(access, "tls.key") +
+           " " + access.endpoints.front() + "/version\n";
+}
+
+// clang-format off
+constexpr ClientProgram known_programs[] = {
+    // name            gateway root   prefix          settings
+    {"etcdctl",        false,  false, "",             for_etcdctl},
+    {"kube-apiserver", false,  true,  "",             for_kube_apiserver},
+    {"k3s",            false,  true,  "",             for_k3s},
+    {"patroni",        true,   false, patroni_prefix, for_patroni},
+    {"gateway",        true,   false, "",             for_gateway},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const ClientProgram> client_programs() { return known_programs; }
+
+}  // namespace quorate::cli

@@ -1,0 +1,16 @@
+#include "tools/quorate/clients/session.hpp"
+
+#include <utility>
+
+namespace quorate::cli {
+
+Result<ClientSession> open_client_session(Remote& target, const std::string& verb) {
+    auto clients = QUORATE_TRY(target.clients(verb));
+    auto member = QUORATE_TRY(target.member(MemberChoice::any));
+    auto users = QUORATE_TRY(etcd::UserAdmin::at(*member.port));
+    // The cheapest request that shows whether this command may change users.
+    QUORATE_TRY(users.users());
+    return ClientSession{std::move(clients), std::move(member), std::move(users)};
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,16 @@
+#include "tools/quorate/etcd_access.hpp"
+
+namespace quorate::cli {
+
+void add_etcd_access(const Verb& verb, backup::EtcdAccess& access) {
+    verb.add_option(
+            "--keys", access.keys,
+            "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
+        .needs("--endpoint");
+    verb.add_option("--user", access.user, "for --endpoint: an etcd user with the role root")
+        .needs("--endpoint");
+    verb.add_option("--password-file", access.password_file, "file with the password of that user")
+        .needs("--user");
+}
+
+}  // namespace quorate::cli

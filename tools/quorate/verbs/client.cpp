@@ -1,0 +1,193 @@
+// quorate client: gives a program a certificate and a user of etcd, and prints its settings.
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/password_file.hpp"
+#include "tools/quorate/clients/programs.hpp"
+#include "tools/quorate/clients/session.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/target.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct ClientArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
+    std::string name;
+    std::string program;
+    std::optional<std::string> prefix;
+    std::string password_file;
+    std::string directory;
+    std::string group;
+};
+
+const ClientProgram& program_of(const ClientArguments& arguments) {
+    const std::string& wanted = arguments.program.empty() ? arguments.name : arguments.program;
+    const auto programs = client_programs();
+    const auto found = std::ranges::find(programs, wanted, &ClientProgram::name);
+    return found == programs.end() ? programs.front() : *found;
+}
+
+Result<void> check_client_arguments(const ClientArguments& arguments) {
+    const ClientProgram& program = program_of(arguments);
+    if (!pki::is_client_name(arguments.name))
+        return refused("use up to 63 lowercase letters, digits and hyphens",
+                       "client \"" + arguments.name + "\"");
+    if (arguments.name == etcd::root)
+        return refused("is the name of etcd's administrator; choose another", "client root");
+    if (!program.uses_gateway && !arguments.password_file.empty())
+        return refused(std::string(program.name) +
+                           " logs in with its certificate; for a password, use --for gateway",
+                       "--password-file");
+    if (program.needs_root && arguments.prefix)
+        return refused(std::string(program.name) + " compacts etcd, so it needs all keys",
+                       "--prefix");
+    return {};
+}
+
+// Returns what the user may do. Without --prefix, a client that has rights gets no further ones.
+Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArguments& arguments) {
+    const ClientProgram& program = program_of(arguments);
+    if (program.needs_root) {
+        QUORATE_TRY(users.grant_role(arguments.name, etcd::root));
+        return std::string("has the role root");
+    }
+    const std::string role = role_of_client(arguments.name);
+    QUORATE_TRY(users.add_role(role));
+    if (arguments.prefix || QUORATE_TRY(users.prefixes_of(role)).empty())
+        QUORATE_TRY(users.allow(role, arguments.prefix.value_or(program.prefix)));
+    QUORATE_TRY(users.grant_role(arguments.name, role));
+    const auto prefixes = QUORATE_TRY(users.prefixes_of(role));
+    std::string keys;
+    for (const std::string& prefix : prefixes)
+        keys += (keys.empty() ? "" : " and ") + (prefix.empty() ? "all keys" : prefix + "*");
+    return "may read and write " + keys;
+}
+
+// Returns a sentence about the client's user.
+Result<std::string> add_user_of_client(const etcd::UserAdmin& users,
+                                       const ClientArguments& arguments,
+                                       const std::optional<std::string>& password) {
+    const auto known = QUORATE_TRY(users.users());
+    const bool exists = std::ranges::find(known, arguments.name) != known.end();
+    if (program_of(arguments).uses_gateway && !password && !exists)
+        return std::string(
+            "It has no etcd user. For authentication, repeat this command with --password-file.");
+    QUORATE_TRY(users.add_user(arguments.name, password));
+    return "With authentication on, its etcd user " + QUORATE_TRY(grant_rights(users, arguments)) +
+           ".";
+}
+
+Exit add_named_client(const ClientArguments& arguments) {
+    if (auto valid = check_client_arguments(arguments); !valid)
+        return fail(Exit::usage, valid.error());
+    std::optional<std::string> password;
+    if (!arguments.password_file.empty()) {
+        const auto read = read_password(arguments.password_file);
+        if (!read) return fail(Exit::usage, read.error());
+        password = *read;
+    }
+    const auto target = find_remote(arguments, Needs::agents);
+    if (!target) return target.error();
+    const auto session = open_client_session(*target, "client add");
+    if (!session) return target->print_failure(session.error());
+    const ClientProgram& program = program_of(arguments);
+    pki::NamedClient client{arguments.name, program.uses_gateway};
+    if (std::error_code error; !arguments.directory.empty())
+        client.directory = (std::filesystem::absolute(arguments.directory, error) / "")
+                               .lexically_normal()
+                               .parent_path();
+    const auto access = session->clients->add(client, arguments.group);
+    if (!access) return fail(Exit::refused, access.error());
+    const auto user = add_user_of_client(session->users, arguments, password);
+    if (!user) return target->print_failure(user.error());
+    std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n# "
+              << *user << "\n";
+    for (const std::string& note : access->notes)
+        std::cout << "# " << note << "\n";
+    std::cout << program.settings(arguments.name, *access) << std::flush;
+    return Exit::ok;
+}
+
+Exit list_named_clients(const ClientArguments& arguments) {
+    const auto target = find_remote(arguments, Needs::files);
+    if (!target) return target.error();
+    const auto clients = target->clients("client list");
+    if (!clients) return target->print_failure(clients.error());
+    const auto rows = (*clients)->list();
+    if (!rows) return target->print_file_failure(rows.error());
+    nlohmann::json all = nlohmann::json::array();
+    std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "CERTIFICATE"}};
+    for (const auto& [client, kept_in] : *rows) {
+        const char* login = client.uses_gateway ? "password" : "certificate";
+        all.push_back({{"name", client.name}, {"login", login}, {"certificate", kept_in}});
+        table.push_back({client.name, login, kept_in});
+    }
+    if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
+    return Exit::ok;
+}
+
+// The client stays listed until its user is gone, so a command that was killed can be repeated.
+Result<std::string> remove_with_user(const ClientSession& session, const std::string& name) {
+    const std::vector<ClientRow> rows = QUORATE_TRY(session.clients->list());
+    const auto row =
+        std::ranges::find_if(rows, [&](const ClientRow& one) { return one.client.name == name; });
+    if (row == rows.end()) return refused("there is no such client", "client " + name);
+    QUORATE_TRY(session.users.delete_user(name));
+    QUORATE_TRY(session.users.delete_role(role_of_client(name)));
+    return session.clients->remove(*row);
+}
+
+Exit remove_named_client(const ClientArguments& arguments) {
+    const auto target = find_remote(arguments, Needs::agents);
+    if (!target) return target.error();
+    const auto session = open_client_session(*target, "client remove");
+    if (!session) return target->print_failure(session.error());
+    const auto left = remove_with_user(*session, arguments.name);
+    if (!left) return target->print_failure(left.error());
+    std::cout << "client " << arguments.name << " has no etcd user any more; " << *left
+              << "\nwhile authentication is off, its certificate works until it expires or the CA "
+                 "is replaced"
+              << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_client(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<ClientArguments>(new_locator);
+    const Verb verb = program.add_verb("client", "gives programs access to etcd");
+    const Verb adding = verb.add_verb(
+        "add", "creates a certificate and an etcd user for a program, and prints its settings");
+    adding.add_option("client", arguments->name, "name of the client").required();
+    std::vector<std::string> programs;
+    for (const ClientProgram& known : client_programs())
+        programs.emplace_back(known.name);
+    adding
+        .add_option("--for", arguments->program,
+                    "the program; gateway: any that speaks JSON; default: the client's name, or "
+                    "etcdctl")
+        .one_of(programs);
+    adding.add_option(
+        "--prefix", [arguments](const std::string& prefix) { arguments->prefix = prefix; },
+        "keys that it may use once authentication is on; default: all, or /service/ for patroni");
+    adding.add_option("--password-file", arguments->password_file,
+                      "file with the password of its etcd user, for patroni and gateway");
+    adding.add_option("--to", arguments->directory, "directory in which it reads its certificate");
+    adding.add_option("--group", arguments->group, "group that may read that directory")
+        .needs("--to");
+    arguments->locator->add_options(adding);
+    adding.runs([arguments] { return add_named_client(*arguments); });
+    const Verb listing = verb.add_verb("list", "lists the clients whose certificates are renewed");
+    arguments->locator->add_options(listing);
+    arguments->add_format(listing);
+    listing.runs([arguments] { return list_named_clients(*arguments); });
+    const Verb removing = verb.add_verb("remove", "deletes the etcd user of a client");
+    removing.add_option("client", arguments->name, "name of the client").required();
+    arguments->locator->add_options(removing);
+    removing.runs([arguments] { return remove_named_client(*arguments); });
+}
+
+}  // namespace quorate::cli
