@@ -9,6 +9,7 @@
 #include "core/parked.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
 
@@ -43,6 +44,13 @@ Finding work(std::optional<Ordinal> replica, Instant since, std::string what, st
             std::move(doing),
             {"wait; if it takes too long, review the agents' decisions",
              StepAction{ActionKind::explain}}};
+}
+
+// The silence of a replica that has the turn of a rollout is no fault, until it lasts too long.
+std::optional<Finding> of_planned_restart(const State& state, Ordinal replica) {
+    if (state.now >= silence_is_excused_until(state.facts, replica)) return std::nullopt;
+    return work(replica, quiet_since(state.facts, replica), "its member restarts as planned",
+                "waits for the member to serve again");
 }
 
 // The step that makes etcd's data usable as it is; empty: none does.
@@ -170,6 +178,7 @@ std::optional<Finding> of_own_etcd(const State& state) {
     if (own.serves)
         return work(self, {}, "its content may differ from that of the other members",
                     "compares the members' content and replaces any member that differs");
+    if (auto planned = of_planned_restart(state, self)) return planned;
     if (!own.answers) {
         Finding found = trouble("etcd is running but does not answer", "waits for etcd to answer");
         // An etcd that starts answers only once it has found a quorum.
@@ -265,6 +274,7 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        "replaces the member as soon as that is safe for the quorum",
                        {"wait, or bring the replica back", StepAction{ActionKind::explain}}};
     if (member.phase != MemberPhase::suspect) return std::nullopt;
+    if (auto planned = of_planned_restart(state, replica)) return planned;
     if (last_answer(facts, replica).unresolved)
         return Finding{Topic::member,
                        replica,

@@ -91,6 +91,36 @@ TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
         EndsWith("\nreplica 1: why\n  Quorate: waits for a person\n  next step: what to do\n"));
 }
 
+// Replica 1 has just taken the turn of a rollout, and its etcd does not answer yet.
+struct ProblemsInARollout : Problems {
+    ProblemsInARollout() {
+        for (State& state : agents) {
+            ClusterRecord& record = *state.facts.record;
+            record.operation = Operation{OperationId{7}, record.epoch, OperationStage::open,
+                                         "a rollout",    "",           Rollout{}};
+            record.turn = Ordinal{1};
+            state.facts.operations.turn_seen_at = state.now;
+            state.facts.probes[Ordinal{1}].status = {};
+            for (auto& [id, member] : state.members)
+                if (member.ordinal == Ordinal{1}) member.phase = MemberPhase::suspect;
+        }
+    }
+};
+
+TEST_F(ProblemsInARollout, TheSilenceOfTheRestartingReplicaIsWork) {
+    for (const State& state : agents) {
+        const std::vector<Finding> findings = diagnose(state).findings;
+        ASSERT_EQ(findings.size(), 1U);
+        EXPECT_EQ(findings[0].topic, Topic::work) << findings[0].what;
+    }
+}
+
+TEST_F(ProblemsInARollout, ARestartThatTakesTooLongIsAProblem) {
+    for (State& state : agents)
+        state.now = state.now + minutes(1);
+    EXPECT_THAT(printed(), HasSubstr("etcd is running but does not answer"));
+}
+
 TEST_F(Problems, EveryCauseToParkIsPrinted) {
     for (const test::ParkedCase& one : test::parked_cases) {
         agents = {one.state()};
