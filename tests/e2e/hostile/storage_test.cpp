@@ -138,10 +138,14 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
         return reported.is_object() && reported["kept"].size() == 1 &&
                reported["kept"][0]["folder"].get<std::string>().starts_with(etcd_of(1).string());
     });
+    // The old data mostly has a preallocated log of this size, which fills the disk, but not
+    // always.
+    std::ofstream(etcd_of(2) / "ballast") << std::string(64'000'000, 'x');
     cluster().await("replica 2 to make room", [&] {
         const nlohmann::json reported = set_aside(2);
         return reported.is_object() && reported["kept"].empty() && reported["deleted"].size() == 1;
     });
+    fs::remove(etcd_of(2) / "ballast");
     const Ran purged = cluster().command({"set-aside", "purge", "--older-than", "0s"});
     EXPECT_EQ(purged.status, 0) << purged.err;
     EXPECT_EQ(cluster().command({"set-aside", "list"}).out, "nothing is set aside\n");
