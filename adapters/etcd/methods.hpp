@@ -63,6 +63,8 @@ inline constexpr Method<pb::AuthEmpty, pb::AuthEmpty> auth_disable{
     "/etcdserverpb.Auth/AuthDisable"};
 inline constexpr Method<pb::AuthEmpty, pb::AuthUserListResponse> user_list{
     "/etcdserverpb.Auth/UserList"};
+inline constexpr Method<pb::AuthNameRequest, pb::AuthUserGetResponse> user_get{
+    "/etcdserverpb.Auth/UserGet"};
 inline constexpr Method<pb::AuthUserRequest, pb::AuthEmpty> user_add{"/etcdserverpb.Auth/UserAdd"};
 inline constexpr Method<pb::AuthUserRequest, pb::AuthEmpty> user_change_password{
     "/etcdserverpb.Auth/UserChangePassword"};

@@ -53,6 +53,12 @@ Result<std::vector<std::string>> UserAdmin::users() const {
     return std::vector<std::string>(listed->users().begin(), listed->users().end());
 }
 
+Result<std::vector<std::string>> UserAdmin::roles_of(const std::string& user) const {
+    const auto found = QUORATE_TRY(ask(*link_, url_, methods::user_get, named(user), "not found"));
+    if (!found) return std::vector<std::string>{};
+    return std::vector<std::string>(found->roles().begin(), found->roles().end());
+}
+
 Result<void> UserAdmin::add_user(const std::string& user,
                                  const std::optional<std::string>& password) const {
     pb::AuthUserRequest request = with_password(user, password.value_or(""));

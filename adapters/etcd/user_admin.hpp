@@ -23,6 +23,8 @@ class UserAdmin {
     static Result<UserAdmin> at(const ClientPort& port);  // does not connect yet
 
     Result<std::vector<std::string>> users() const;
+    // Empty also if there is no such user.
+    Result<std::vector<std::string>> roles_of(const std::string& user) const;
     // Without a password, only a certificate with this common name can act as the user. A user that
     // exists gets the password, or stays as it is.
     Result<void> add_user(const std::string& user,

@@ -98,6 +98,35 @@ TEST_F(NamedClients, AreNeverLockedOutByAuthEnable) {
     EXPECT_EQ(as_administrator("etcdctl user list").out, "");
 }
 
+TEST_F(NamedClients, NeverGetMoreRightsThanTheCommandNames) {
+    must({"client", "add", "k3s"});
+    expect_refusal({"client", "add", "k3s", "--for", "etcdctl", "--prefix", "/k/"}, 5, "role root");
+    as_administrator("etcdctl user add old:pw; etcdctl user grant-role old root");
+    expect_refusal({"client", "add", "old", "--prefix", "/old/"}, 5, "role root");
+    EXPECT_FALSE(fs::exists(files_of("old")));
+    expect_refusal({"client", "add", "all", "--prefix", ""}, 2, "--all-keys");
+    must({"client", "add", "all"});
+    expect_refusal({"client", "add", "all", "--prefix", "/all/"}, 5, "may use all keys");
+    must({"client", "add", "shop", "--prefix", "/shop/"});
+    expect_refusal({"client", "add", "shop", "--for", "k3s"}, 5, "without the role root");
+}
+
+TEST_F(NamedClients, CanBePutRightAfterARestore) {
+    const std::string store = "file://" + (dir / "store").string();
+    fs::create_directory(dir / "store");
+    must({"client", "add", "k3s"});
+    must({"snapshot", "create", store});
+    must({"client", "remove", "k3s"});
+    must({"client", "add", "shop", "--prefix", "/shop/"});
+    const auto plan = nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
+    must({"restore", "apply", "--token", plan["token"]});
+
+    expect_refusal({"client", "add", "shop"}, 5, "give --prefix or --all-keys");
+    must({"client", "add", "shop", "--all-keys"});
+    must({"client", "remove", "k3s"});
+    EXPECT_EQ(as_administrator("etcdctl user list").out, "shop\n");
+}
+
 TEST_F(NamedClients, BadInputChangesNothing) {
     const std::string free = dir / "free";
     must({"client", "add", "shop"});

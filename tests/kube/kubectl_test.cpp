@@ -329,13 +329,14 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     EXPECT_EQ(cluster().pod_uid(0), uid);
 
     EXPECT_TRUE(has(quorate({"auth", "enable"}).err, "client vcluster: has no etcd user"));
-    EXPECT_TRUE(has(quorate({"client", "add", "vcluster"}).out, "Mount Secret q-client-vcluster"));
+    EXPECT_TRUE(has(quorate({"client", "add", "vcluster", "--all-keys"}).out,
+                    "Mount Secret q-client-vcluster"));
     const TempDir dir;
     std::ofstream(dir / "password") << "s3cret\n";
-    EXPECT_EQ(
-        quorate({"client", "add", "later", "--for", "gateway", "--password-file", dir / "password"})
-            .status,
-        0);
+    EXPECT_EQ(quorate({"client", "add", "later", "--for", "gateway", "--all-keys",
+                       "--password-file", dir / "password"})
+                  .status,
+              0);
     EXPECT_EQ(quorate({"auth", "enable"}).status, 0);
     EXPECT_TRUE(has(etcdctl(0, {"user", "list"}), "later\nquorate client\nroot\nvcluster"));
 }

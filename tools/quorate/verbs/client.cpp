@@ -18,6 +18,7 @@ struct ClientArguments : TargetArguments {
     std::string name;
     std::string program;
     std::optional<std::string> prefix;
+    bool all_keys = false;
     std::string password_file;
     std::string directory;
     std::string group;
@@ -44,21 +45,63 @@ Result<void> check_client_arguments(const ClientArguments& arguments) {
     if (program.needs_root && arguments.prefix)
         return refused(std::string(program.name) + " compacts etcd, so it needs all keys",
                        "--prefix");
+    if (arguments.prefix && arguments.prefix->empty())
+        return refused("is empty; for all keys, give --all-keys instead", "--prefix");
+    if (arguments.prefix && arguments.all_keys)
+        return refused("give either --prefix or --all-keys", "--prefix " + *arguments.prefix);
+    return {};
+}
+
+Result<std::optional<ClientRow>> find_client(const Clients& clients, const std::string& name) {
+    const std::vector<ClientRow> rows = QUORATE_TRY(clients.list());
+    const auto row =
+        std::ranges::find_if(rows, [&](const ClientRow& one) { return one.client.name == name; });
+    return row == rows.end() ? std::nullopt : std::optional(*row);
+}
+
+// Refuses if the client would end up with more rights than the command names.
+Result<void> check_rights(const ClientSession& session, const ClientArguments& arguments) {
+    const ClientProgram& program = program_of(arguments);
+    const std::string subject = "client " + arguments.name;
+    const std::string own_role = role_of_client(arguments.name);
+    const auto roles = QUORATE_TRY(session.users.roles_of(arguments.name));
+    for (const std::string& role : roles)
+        if (role != own_role && !(program.needs_root && role == etcd::root))
+            return refused("its etcd user has the role " + role + ", which does not fit --for " +
+                               std::string(program.name) +
+                               "; give the --for that it was added with, or choose another name",
+                           subject);
+    const auto prefixes = QUORATE_TRY(session.users.prefixes_of(own_role));
+    if (program.needs_root) {
+        if (prefixes.empty()) return {};
+        return refused("was added without the role root; remove it first, or choose another name",
+                       subject);
+    }
+    if (arguments.prefix && std::ranges::find(prefixes, "") != prefixes.end())
+        return refused("may use all keys; to limit it, remove it first", subject);
+    // Only etcd keeps the prefixes, so a restore can lose them.
+    if (prefixes.empty() && !arguments.prefix && !arguments.all_keys &&
+        std::string_view(program.prefix).empty() &&
+        QUORATE_TRY(find_client(*session.clients, arguments.name)))
+        return refused("has no rights in etcd yet; give --prefix or --all-keys", subject);
     return {};
 }
 
 // Returns what the user may do. Without --prefix, a client that has rights gets no further ones.
 Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArguments& arguments) {
     const ClientProgram& program = program_of(arguments);
+    // This role also marks the user as that of a client.
+    const std::string role = role_of_client(arguments.name);
+    QUORATE_TRY(users.add_role(role));
+    QUORATE_TRY(users.grant_role(arguments.name, role));
     if (program.needs_root) {
         QUORATE_TRY(users.grant_role(arguments.name, etcd::root));
         return std::string("has the role root");
     }
-    const std::string role = role_of_client(arguments.name);
-    QUORATE_TRY(users.add_role(role));
-    if (arguments.prefix || QUORATE_TRY(users.prefixes_of(role)).empty())
+    if (arguments.all_keys)
+        QUORATE_TRY(users.allow(role, ""));
+    else if (arguments.prefix || QUORATE_TRY(users.prefixes_of(role)).empty())
         QUORATE_TRY(users.allow(role, arguments.prefix.value_or(program.prefix)));
-    QUORATE_TRY(users.grant_role(arguments.name, role));
     const auto prefixes = QUORATE_TRY(users.prefixes_of(role));
     std::string keys;
     for (const std::string& prefix : prefixes)
@@ -93,6 +136,8 @@ Exit add_named_client(const ClientArguments& arguments) {
     if (!target) return target.error();
     const auto session = open_client_session(*target, "client add");
     if (!session) return target->print_failure(session.error());
+    if (auto fits = check_rights(*session, arguments); !fits)
+        return target->print_failure(fits.error());
     const ClientProgram& program = program_of(arguments);
     pki::NamedClient client{arguments.name, program.uses_gateway};
     if (std::error_code error; !arguments.directory.empty())
@@ -131,12 +176,14 @@ Exit list_named_clients(const ClientArguments& arguments) {
 
 // The client stays listed until its user is gone, so a command that was killed can be repeated.
 Result<std::string> remove_with_user(const ClientSession& session, const std::string& name) {
-    const std::vector<ClientRow> rows = QUORATE_TRY(session.clients->list());
-    const auto row =
-        std::ranges::find_if(rows, [&](const ClientRow& one) { return one.client.name == name; });
-    if (row == rows.end()) return refused("there is no such client", "client " + name);
+    const auto row = QUORATE_TRY(find_client(*session.clients, name));
+    // A restore brings back the user of a client that was removed since its snapshot.
+    const auto roles = QUORATE_TRY(session.users.roles_of(name));
+    if (!row && std::ranges::find(roles, role_of_client(name)) == roles.end())
+        return refused("there is no such client", "client " + name);
     QUORATE_TRY(session.users.delete_user(name));
     QUORATE_TRY(session.users.delete_role(role_of_client(name)));
+    if (!row) return std::string("it was not listed any more");
     return session.clients->remove(*row);
 }
 
@@ -149,7 +196,8 @@ Exit remove_named_client(const ClientArguments& arguments) {
     if (!left) return target->print_failure(left.error());
     std::cout << "client " << arguments.name << " has no etcd user any more; " << *left
               << "\nwhile authentication is off, its certificate works until it expires or the CA "
-                 "is replaced"
+                 "is replaced\nif its key has leaked, replace the CA: a new client of this name, "
+                 "or a restore, would let that key in again"
               << std::endl;
     return Exit::ok;
 }
@@ -173,6 +221,7 @@ void add_client(const Verb& program, NewLocator new_locator) {
     adding.add_option(
         "--prefix", [arguments](const std::string& prefix) { arguments->prefix = prefix; },
         "keys that it may use once authentication is on; default: all, or /service/ for patroni");
+    adding.add_flag("--all-keys", arguments->all_keys, "it may use all keys");
     adding.add_option("--password-file", arguments->password_file,
                       "file with the password of its etcd user, for patroni and gateway");
     adding.add_option("--to", arguments->directory, "directory in which it reads its certificate");
