@@ -63,11 +63,26 @@ TEST_F(NamedClients, HaveOnlyTheirOwnKeysOnceAuthenticationIsOn) {
     cluster.scale(2);
     cluster.await_steady(2);
 
-    must({"client", "remove", "shop"});
+    EXPECT_NE(must({"client", "list"}).find("/shop/*"), std::string::npos);
+    EXPECT_EQ(must({"client", "remove", "shop"}).find("authentication is off"), std::string::npos);
     EXPECT_NE(with(shop, "etcdctl put /shop/a x").status, 0);
     EXPECT_EQ(must({"client", "list", "--output", "json"}), "[]\n");
     must({"auth", "disable"});
     EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
+}
+
+TEST_F(NamedClients, OfTheGatewayLogInWithThePrintedCommands) {
+    const std::string printed =
+        must({"client", "add", "gateway", "--password-file", password_file});
+    const auto answer = [&](const std::string& password) {
+        return with("PASSWORD=" + password + "\n", printed).out;
+    };
+    ASSERT_EQ(as_administrator("etcdctl put a x").status, 0);
+    const std::string counted = R"("count":"1")";
+    EXPECT_NE(answer("").find(counted), std::string::npos);
+    must({"auth", "enable"});
+    EXPECT_NE(answer("s3cret").find(counted), std::string::npos);
+    EXPECT_EQ(answer("wrong").find(counted), std::string::npos);
 }
 
 TEST_F(NamedClients, KeepWorkingWhenTheCaIsReplaced) {
@@ -121,6 +136,13 @@ TEST_F(NamedClients, CanBePutRightAfterARestore) {
     const auto plan = nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
     must({"restore", "apply", "--token", plan["token"]});
 
+    const Ran listed = cluster.command({"client", "list", "--output", "json"});
+    const auto clients = nlohmann::json::parse(listed.out);
+    ASSERT_EQ(clients.size(), 2U) << listed.out;
+    EXPECT_EQ(clients[0]["rights"]["user"], false) << listed.out;
+    EXPECT_EQ(clients[1]["rights"]["roles"], nlohmann::json::array({"root"})) << listed.out;
+    EXPECT_NE(listed.err.find("client remove k3s"), std::string::npos) << listed.err;
+
     expect_refusal({"client", "add", "shop"}, 5, "give --prefix or --all-keys");
     must({"client", "add", "shop", "--all-keys"});
     must({"client", "remove", "k3s"});
@@ -170,7 +192,7 @@ class Patroni {
         const std::string postgres = "127.0.0.1:" + std::to_string(free_port());
         std::ofstream(dir_ / "patroni.yml")
             << "scope: pg\nname: n1\nrestapi: {listen: " << api_ << ", connect_address: " << api_
-            << "}\nbootstrap:\n  dcs: {ttl: 30, loop_wait: 1, retry_timeout: 10}\n"
+            << "}\nbootstrap:\n  dcs: {ttl: 300, loop_wait: 1, retry_timeout: 100}\n"
                "  initdb: [no-sync]\n  pg_hba: [host all all 127.0.0.1/32 trust]\n"
                "postgresql:\n  listen: "
             << postgres << "\n  connect_address: " << postgres << "\n  data_dir: " << dir_ / "data"
@@ -227,9 +249,12 @@ TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
     must({"auth", "enable"});
     patroni.restart();
     ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    // The member restarts, and forgets the token. Patroni stays paused, as the manual asks: an old
+    // etcd fails the request that it has when it stops (docs/etcd-facts.md#stop).
+    must({"set", "quota=3GiB"});
+    ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
     ASSERT_EQ(patroni.control("resume").status, 0);
     must({"auth", "enable"});
-    must({"set", "quota=3GiB"});  // the member restarts, and forgets the token
     ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
     EXPECT_EQ(patroni.log().find("Demoting"), std::string::npos) << patroni.log();
 }

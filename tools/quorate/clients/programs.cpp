@@ -55,11 +55,19 @@ std::string for_patroni(const std::string& user, const ClientAccess& access) {
            "\n  # Add its password here, or set PATRONI_ETCD3_PASSWORD.\n";
 }
 
+// The token is empty while authentication is off, and curl then sends no such header. The password
+// goes through a pipe, so that no list of processes shows it.
 std::string for_gateway(const std::string& user, const ClientAccess& access) {
-    return "# With authentication on, get a token for the user " + user +
-           " from /v3/auth/authenticate.\ncurl --cacert " + shell_path(access, "ca.crt") +
-           " --cert " + shell_path(access, "tls.crt") + " --key " + shell_path(access, "tls.key") +
-           " " + access.endpoints.front() + "/version\n";
+    return "# Set PASSWORD, escaped as in JSON. The last line counts the key a (base64: YQ==).\n"
+           "etcd_api() { api=$1; shift; curl --silent --show-error --cacert " +
+           shell_path(access, "ca.crt") + " --cert " + shell_path(access, "tls.crt") + " --key " +
+           shell_path(access, "tls.key") + " \"$@\" \"" + access.endpoints.front() +
+           "/v3/$api\"; }\n"
+           R"(token=$(printf '{"name":")" +
+           user + R"(","password":"%s"}' "$PASSWORD" | etcd_api auth/authenticate --data @- | )" +
+           R"sh(sed -n 's/.*"token":"\([^"]*\)".*/\1/p')
+etcd_api kv/range --header "Authorization: $token" --data '{"key":"YQ==","count_only":true}'
+)sh";
 }
 
 // clang-format off

@@ -13,4 +13,10 @@ Result<ClientSession> open_client_session(Remote& target, const std::string& ver
     return ClientSession{std::move(clients), std::move(member), std::move(users)};
 }
 
+bool authentication_is_known_on(const ClientSession& session) {
+    const auto answer = session.member.client->auth_status({}, seconds(30));
+    const auto* status = std::get_if<etcd::AuthStatus>(&answer);
+    return status != nullptr && status->enabled;
+}
+
 }  // namespace quorate::cli

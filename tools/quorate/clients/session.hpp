@@ -25,4 +25,7 @@ inline std::string role_of_client(const std::string& name) { return "quorate-cli
 // Changes nothing. `verb`: for the message that names where to run it instead.
 Result<ClientSession> open_client_session(Remote& target, const std::string& verb);
 
+// False also when the member does not say.
+bool authentication_is_known_on(const ClientSession& session);
+
 }  // namespace quorate::cli

@@ -97,9 +97,7 @@ Result<void> turn_authentication_on(Remote& target) {
     const ClientSession session = QUORATE_TRY(open_client_session(target, "auth enable"));
     const std::vector<ClientRow> rows = QUORATE_TRY(session.clients->list());
     const UserNames users = QUORATE_TRY(session.users.users());
-    const auto answer = session.member.client->auth_status({}, read_deadline);
-    if (const auto* now = std::get_if<etcd::AuthStatus>(&answer); now != nullptr && now->enabled)
-        return {};
+    if (authentication_is_known_on(session)) return {};
     QUORATE_TRY(check_clients_have_users(target, rows, users));
     QUORATE_TRY(check_patroni_is_ready(target, session, rows, users));
     for (const char* user : {etcd::root, pki::client_name}) {

@@ -1,6 +1,7 @@
 // quorate client: gives a program a certificate and a user of etcd, and prints its settings.
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/password_file.hpp"
@@ -87,6 +88,30 @@ Result<void> check_rights(const ClientSession& session, const ClientArguments& a
     return {};
 }
 
+// What the etcd user of a client may do once authentication is on.
+struct ClientRights {
+    bool has_user = false;
+    std::vector<std::string> other_roles = {};  // beside the client's own, such as root
+    std::vector<std::string> prefixes = {};     // of its own role; an empty one is all keys
+};
+
+Result<ClientRights> rights_of(const etcd::UserAdmin& users, const std::string& client) {
+    ClientRights rights{true, QUORATE_TRY(users.roles_of(client))};
+    if (std::erase(rights.other_roles, role_of_client(client)) > 0)
+        rights.prefixes = QUORATE_TRY(users.prefixes_of(role_of_client(client)));
+    return rights;
+}
+
+std::string rights_text(const ClientRights& rights) {
+    if (!rights.has_user) return "none: it has no etcd user";
+    std::string text;
+    for (const std::string& role : rights.other_roles)
+        text += (text.empty() ? "the role " : " and the role ") + role;
+    for (const std::string& prefix : rights.prefixes)
+        text += (text.empty() ? "" : " and ") + (prefix.empty() ? "all keys" : prefix + "*");
+    return text.empty() ? "none" : text;
+}
+
 // Returns what the user may do. Without --prefix, a client that has rights gets no further ones.
 Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArguments& arguments) {
     const ClientProgram& program = program_of(arguments);
@@ -102,11 +127,7 @@ Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArgum
         QUORATE_TRY(users.allow(role, ""));
     else if (arguments.prefix || QUORATE_TRY(users.prefixes_of(role)).empty())
         QUORATE_TRY(users.allow(role, arguments.prefix.value_or(program.prefix)));
-    const auto prefixes = QUORATE_TRY(users.prefixes_of(role));
-    std::string keys;
-    for (const std::string& prefix : prefixes)
-        keys += (keys.empty() ? "" : " and ") + (prefix.empty() ? "all keys" : prefix + "*");
-    return "may read and write " + keys;
+    return "may read and write " + rights_text(QUORATE_TRY(rights_of(users, arguments.name)));
 }
 
 // Returns a sentence about the client's user.
@@ -156,6 +177,29 @@ Exit add_named_client(const ClientArguments& arguments) {
     return Exit::ok;
 }
 
+using RightsByClient = std::map<std::string, ClientRights>;
+
+// Also of the users that are no listed client, but have a client's role: a restore brings those
+// back.
+Result<RightsByClient> read_rights(Remote& target, const std::vector<ClientRow>& rows) {
+    const ClientSession session = QUORATE_TRY(open_client_session(target, "client list"));
+    RightsByClient rights;
+    for (const ClientRow& row : rows)
+        rights[row.client.name] = {};
+    const auto users = QUORATE_TRY(session.users.users());
+    for (const std::string& user : users) {
+        const auto roles = QUORATE_TRY(session.users.roles_of(user));
+        if (rights.contains(user) || std::ranges::find(roles, role_of_client(user)) != roles.end())
+            rights[user] = QUORATE_TRY(rights_of(session.users, user));
+    }
+    return rights;
+}
+
+nlohmann::json rights_json(const ClientRights& rights) {
+    return {
+        {"user", rights.has_user}, {"roles", rights.other_roles}, {"prefixes", rights.prefixes}};
+}
+
 Exit list_named_clients(const ClientArguments& arguments) {
     const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
@@ -163,14 +207,32 @@ Exit list_named_clients(const ClientArguments& arguments) {
     if (!clients) return target->print_failure(clients.error());
     const auto rows = (*clients)->list();
     if (!rows) return target->print_file_failure(rows.error());
+    const auto known = read_rights(*target, *rows);
+    RightsByClient rights = known.value_or(RightsByClient{});
     nlohmann::json all = nlohmann::json::array();
-    std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "CERTIFICATE"}};
+    std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "RIGHTS", "CERTIFICATE"}};
     for (const auto& [client, kept_in] : *rows) {
         const char* login = client.uses_gateway ? "password" : "certificate";
-        all.push_back({{"name", client.name}, {"login", login}, {"certificate", kept_in}});
-        table.push_back({client.name, login, kept_in});
+        const auto own = rights.extract(client.name);
+        all.push_back({{"name", client.name},
+                       {"login", login},
+                       {"rights", own ? rights_json(own.mapped()) : nullptr},
+                       {"certificate", kept_in}});
+        table.push_back({client.name, login, own ? rights_text(own.mapped()) : "unknown", kept_in});
+    }
+    for (const auto& [user, left] : rights) {
+        all.push_back({{"name", user},
+                       {"login", nullptr},
+                       {"rights", rights_json(left)},
+                       {"certificate", nullptr}});
+        table.push_back({user, "unknown", rights_text(left), "not renewed"});
     }
     if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
+    if (!known) warn("the rights are unknown: " + text_of(known.error()));
+    for (const auto& [user, left] : rights)
+        warn(user +
+             " is no client of this cluster, but still has its etcd user; to delete that, run " +
+             target->command("client remove " + user));
     return Exit::ok;
 }
 
@@ -194,10 +256,12 @@ Exit remove_named_client(const ClientArguments& arguments) {
     if (!session) return target->print_failure(session.error());
     const auto left = remove_with_user(*session, arguments.name);
     if (!left) return target->print_failure(left.error());
-    std::cout << "client " << arguments.name << " has no etcd user any more; " << *left
-              << "\nwhile authentication is off, its certificate works until it expires or the CA "
-                 "is replaced\nif its key has leaked, replace the CA: a new client of this name, "
-                 "or a restore, would let that key in again"
+    std::cout << "client " << arguments.name << " has no etcd user any more; " << *left << "\n";
+    if (!authentication_is_known_on(*session))
+        std::cout << "while authentication is off, its certificate works until it expires or the "
+                     "CA is replaced\n";
+    std::cout << "if its key has leaked, replace the CA: a new client of this name, or a restore, "
+                 "would let that key in again"
               << std::endl;
     return Exit::ok;
 }
@@ -229,7 +293,7 @@ void add_client(const Verb& program, NewLocator new_locator) {
         .needs("--to");
     arguments->locator->add_options(adding);
     adding.runs([arguments] { return add_named_client(*arguments); });
-    const Verb listing = verb.add_verb("list", "lists the clients whose certificates are renewed");
+    const Verb listing = verb.add_verb("list", "lists the clients and their rights");
     arguments->locator->add_options(listing);
     arguments->add_format(listing);
     listing.runs([arguments] { return list_named_clients(*arguments); });
