@@ -57,6 +57,7 @@ foreach release, short : {'3.4': 0, '3.5': 1, '3.6': 2, '3.7': 3, '3.5.23': -1, 
         'GTEST_TOTAL_SHARDS': '8', 'GTEST_SHARD_INDEX': part.to_string()},
       depends: quorate,
       is_parallel: true,
+      priority: 1,  # the short programs below fill the gaps at the end
       timeout: 1500)
   endforeach
 endforeach
@@ -91,6 +92,7 @@ test('e2e-upgrade', e2e_tests,
   env: {'QUORATE_BINARY': quorate.full_path()},
   depends: quorate,
   is_parallel: true,
+  priority: 1,
   timeout: 1500)
 
 # The rolling restart of `set`, `upgrade` and the CA rotation.

@@ -8,6 +8,6 @@ foreach release : ['3.4', '3.5', '3.6', '3.7', '3.5.23', '3.6.10']
     suite: release.split('.').length() == 2 ? ['xv'] : ['xv', 'long'],
     env: {'QUORATE_XV_ETCD': release,
       'QUORATE_SCENARIOS': meson.project_source_root() / 'scenarios'},
-    priority: 1,  # it waits for most of its time, so others run beside it
+    priority: 2,  # it waits for most of its time, so others run beside it
     timeout: 900)
 endforeach

@@ -12,4 +12,5 @@ test('etcd', etcd_tests, suite: 'contract', timeout: 300)
 test('etcd_rules', executable('etcd_rules', 'forms.cpp', 'rules_test.cpp',
   include_directories: root, override_options: together,
   link_with: [test_etcd, adapters_process, sim_lib],
-  dependencies: [gtest_main, gmock, openssl]), suite: 'contract', timeout: 600)
+  dependencies: [gtest_main, gmock, openssl]), suite: 'contract', timeout: 600,
+  priority: 3)  # it waits for most of its time, so others run beside it

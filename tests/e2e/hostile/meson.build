@@ -13,7 +13,7 @@ foreach name, cases : {'storage': 'FullDisk.*:Locks.*:OwnDisk.*:PowerCut.*', 'ot
     env: {'QUORATE_BINARY': quorate.full_path()},
     depends: quorate,
     is_parallel: true,
-    priority: 1,  # they take longest, and would otherwise start last
+    priority: 2,  # they take longest, and would otherwise start last
     timeout: 900)
 endforeach
 
