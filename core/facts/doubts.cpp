@@ -114,7 +114,10 @@ void take_finding(const Facts& facts, PeerFact& known, const std::optional<Conte
     // The report before this one did not have it. This orders it also when this agent's clock stood
     // still meanwhile.
     const Instant compared = now - std::max(reported->age, Span{});
-    const Instant made = std::max(compared, known.at);
+    // A sender that goes back to an earlier comparison ends no doubt that has come up since.
+    const bool earlier = before && before->epoch == reported->epoch && !later;
+    const Instant made =
+        earlier && reported->doubted.empty() ? compared : std::max(compared, known.at);
     if (!same) known.content_compared_at = later ? std::max(made, known.content_compared_at) : made;
     // An earlier life has dated it, on a clock that may have missed some time since.
     if (same && known.at <= facts.started_at)

@@ -106,10 +106,13 @@ ClusterRecord with_starts_since(ClusterRecord record, const Facts& facts) {
         if (record.stage == RecordStage::forming) record.stage = RecordStage::formed;
         if (record.cluster_id.value == 0) record.cluster_id = disk.cluster_id;
     }
+    // This replica's own start counts as well: its volume may be lost before etcd runs again.
+    const bool ran_here = disk.shape != DiskShape::empty &&
+                          (disk.shape != DiskShape::whole || disk.last != LogPosition{});
     for (auto& [ordinal, entry] : record.replicas) {
         const bool never_ran = entry.claim == VolumeClaim::holding && entry.nonce.value == 0 &&
                                entry.high_water == LogPosition{};
-        if (!never_ran || ordinal == facts.settings.self) continue;
+        if (!never_ran || (ordinal == facts.settings.self && !ran_here)) continue;
         if (entry.member_id.value == 0 && !elected) continue;
         entry.high_water = least_that_ran;
     }

@@ -197,6 +197,13 @@ bool learner_is_silent(const State& state) {
     const ProbeFact* probe = state.facts.probes.find(state.change.ordinal);
     return probe == nullptr || !probe->status.answers;
 }
+// S23: the voter with the turn has judged the quorum without this learner, and a promotion may
+// enlarge the quorum just when that voter stops.
+bool voter_is_about_to_stop(const State& state) {
+    const auto& record = state.facts.record;
+    return record && record->turn && record->turn != state.change.ordinal &&
+           serves(state.facts, *record->turn);
+}
 // A member that joined by a snapshot refuses all requests until it has applied one more entry
 // (docs/etcd-facts.md#learners). Clients may write nothing for hours.
 bool learner_may_need_an_entry(const State& state) {
@@ -386,6 +393,7 @@ constexpr Rule<ChangeState> rules[] = {
     {wait, catching_up,   learner_is_to_go},
     {H30,  catching_up,   learner_may_need_an_entry,                  add_entry,   catching_up,   "the learner does not answer; commits a no-op entry, because a learner that joined from a snapshot does not serve until it applies a new entry"},
     {wait, catching_up,   learner_is_silent},
+    {wait, catching_up,   voter_is_about_to_stop},
     {H15,  catching_up,   content_is_not_compared,                    compare,     catching_up,   "compares the learner's content with the leader's"},
     {wait, catching_up,   list_is_outdated},
     {H27,  catching_up,   content_differs,                            remove,      removing,      "the learner's content differs from the leader's, or the learner is stuck at an old revision; removes it"},

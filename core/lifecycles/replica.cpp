@@ -98,6 +98,16 @@ bool others_know_more(const State& state) {
     const bool confirmed = entry != nullptr && entry->nonce == state.volume.nonce;
     return behind || (!confirmed && lost_commit(state.facts));
 }
+// The volume may have been judged by a record from a stale cache. The write that announces the
+// nonce succeeds only on the current record, so the volume must pass on that one too (S5).
+bool newer_record_refutes_volume(const State& state) {
+    const Facts& facts = state.facts;
+    if (state.volume.phase != VolumePhase::announcing || !facts.disk || !facts.desired ||
+        own_entry(facts)->nonce_next == state.volume.nonce)
+        return false;
+    const RecoveryVerdict verdict = recovery_row(facts).verdict;
+    return verdict == RecoveryVerdict::set_aside || verdict == RecoveryVerdict::ask_admission;
+}
 bool start_is_pointless(const State& state) {
     return state.facts.stop_requested && !departing(state.facts) &&
            state.volume.phase != VolumePhase::stamping;
@@ -373,6 +383,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {J01,  claiming,           restore_stops_etcd,            start_over,          examining,          "a restore needs every member to stop; cancels the etcd start"},
     {R35,  claiming,           store_stays_behind,            start_over,          examining,          "the cluster record was rolled back; cancels the etcd start"},
     {R08,  claiming,           record_gives_no_identity,      start_over,          examining,          "the record no longer lists a member for this volume; cancels the etcd start"},
+    {J05,  claiming,           newer_record_refutes_volume,   start_over,          examining,          "a newer record shows that this volume is out of date; cancels the etcd start"},
     {R36,  claiming,           start_is_pointless,            start_over,          examining,          "the agent is stopping; cancels the etcd start"},
 
     {R11,  serving,            refused_data_may_be_moved,     condemn,             setting_aside,      "etcd rejects its own data; sets the data aside"},

@@ -56,6 +56,9 @@ bool trial_lacks_the_turn(const State& state) {
            facts.desired->includes(facts.settings.self) && !cannot_write(state) &&
            state.now >= facts.started_at + facts.settings.policy.quorum_lost_after;
 }
+OperationId generation_in_use(const Settings& settings) {
+    return settings.generation_failure.empty() ? settings.generation : OperationId{};
+}
 // A rollout must first know which generation this replica runs, or the next one would be restarted
 // in its place. Outside of a rollout, a replica that waits for a person has no use for the turn.
 bool own_turn_is_over(const State& state) {
@@ -64,9 +67,13 @@ bool own_turn_is_over(const State& state) {
         return own_member_serves(state) || state.replica.phase == ReplicaPhase::parked;
     // A learner may catch up for longer than a turn lasts, and no replica restarts meanwhile.
     if (own_learner_answers(state)) return true;
-    const ReplicaEntry* entry = own_entry(state.facts);
-    return own_member_serves(state) && entry != nullptr &&
-           entry->ready_for == state.facts.record->operation->id;
+    // The report in the record may be from before the restart, if the store has refused a newer
+    // one.
+    const Facts& facts = state.facts;
+    const ReplicaEntry* entry = own_entry(facts);
+    return own_member_serves(state) && facts.health_problem.empty() && entry != nullptr &&
+           entry->ready_for == facts.record->operation->id &&
+           entry->generation == generation_in_use(facts.settings);
 }
 // While a rollout is open, the silence of the holder reverts it first (T05).
 bool turn_is_abandoned(const State& state) {

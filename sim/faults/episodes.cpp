@@ -338,11 +338,11 @@ bool Episodes::lose_tail(const Episode& episode) {
     world_.agents[episode.one]->die();
     if (!data) return true;  // its pod was terminating, and the volume was deleted with it
     world_.losing(episode.one);
-    // The founding entries are kept: they were on the disk before any agent knew of them.
-    const auto founding =
-        std::find_if(data->log.begin(), data->log.end(),
-                     [](const LogEntry& one) { return one.kind != EntryKind::add_voter; }) -
-        data->log.begin();
+    // The entries of term 1 are kept. They stand for the founding, and for the content that a
+    // restore or a rebuild wrote to the db, which the end of a log does not hold.
+    const auto founding = std::find_if(data->log.begin(), data->log.end(),
+                                       [](const LogEntry& one) { return one.term > 1; }) -
+                          data->log.begin();
     const auto kept = std::max<std::int64_t>(
         founding, static_cast<std::int64_t>(data->log.size()) - std::int64_t{episode.number});
     data->log.resize(static_cast<std::size_t>(kept));

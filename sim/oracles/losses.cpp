@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"
 #include "sim/oracles/oracles.hpp"
 #include "sim/world/world.hpp"
@@ -195,7 +196,12 @@ void Oracles::forgive_all_but(const EtcdData& data) {
 // is asked when the faults end. A core that then sleeps through a minute of grace is not excused.
 bool Oracles::in_reach(std::uint8_t voter) const {
     if (voter < world_.store.desired.replicas) return true;
-    if (!world_.agents[voter]->alive()) return false;
+    const Agent& agent = *world_.agents[voter];
+    if (!agent.alive()) return false;
+    // Only a new pod would get the right etcd, and none is made for this replica.
+    const EtcdData* data = world_.cluster.data(voter);
+    const Version binary = agent.state().facts.settings.etcd_version;
+    if (data != nullptr && minor_of(binary) < data->cluster_version) return false;
     const Policy& policy = world_.config.policy;
     const Span needed =
         policy.authority_ttl + policy.authority_stagger * std::int64_t{World::size} + seconds(15);
@@ -258,8 +264,25 @@ bool Oracles::could_be_elected(std::uint8_t voter) const {
     return votes >= quorum(voters);
 }
 
+// A quorum of the volumes ends before a committed entry, and nothing shows which of them went back
+// and which were only behind. Together they could elect a leader without the entry.
+bool Oracles::quorum_lacks_a_commit() const {
+    std::uint64_t commit = 0;
+    for (const std::uint8_t voter : last_voters_)
+        if (const EtcdData* data = world_.cluster.data(voter); data != nullptr && !lost_[voter])
+            commit = std::max(commit, data->commit);
+    const auto lacks_it = [&](std::uint8_t voter) {
+        const EtcdData* data = world_.cluster.data(voter);
+        return data != nullptr && data->last_index() < commit &&
+               (!lost_[voter] || no_agent_can_detect(voter, *data));
+    };
+    const auto lacking = static_cast<std::size_t>(std::ranges::count_if(last_voters_, lacks_it));
+    const auto went_back = [&](std::uint8_t voter) { return lost_[voter] && lacks_it(voter); };
+    return lacking >= quorum(last_voters_.size()) && std::ranges::any_of(last_voters_, went_back);
+}
+
 bool Oracles::recoverable() const {
-    if (!last_voters_.empty() && !content_decidable()) return false;
+    if (!last_voters_.empty() && (!content_decidable() || quorum_lacks_a_commit())) return false;
     std::size_t honest = 0;
     for (const std::uint8_t voter : last_voters_) {
         if (lost_[voter] || !in_reach(voter) || !could_be_elected(voter)) continue;

@@ -145,6 +145,7 @@ class Oracles : private PartOfWorld {
     bool in_reach(std::uint8_t voter) const;
     bool could_be_elected(std::uint8_t voter) const;
     bool content_decidable() const;
+    bool quorum_lacks_a_commit() const;
     bool agree(std::uint8_t a, std::uint8_t b) const;
     void check_version(std::uint8_t o, const EtcdData& data);
     void check_floor(std::uint8_t o, const EtcdData& data);

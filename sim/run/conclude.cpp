@@ -87,6 +87,20 @@ bool choose_the_cluster_of_a_volume(World& world) {
     return world.lose_record();
 }
 
+// The next step of X37: the survivor's own volume is lost, and the one in its place is not needed,
+// because its owner has its data back.
+bool move_foreign_data_away(World& world) {
+    const auto& record = world.store.record;
+    if (!record || !record->rebuild) return false;
+    const auto survivor = static_cast<std::uint8_t>(record->rebuild->survivor.value);
+    const Volume& volume = world.volumes[survivor];
+    if (!volume.data || !volume.identity || volume.identity->ordinal == record->rebuild->survivor ||
+        world.oracles.has_lost(static_cast<std::uint8_t>(volume.identity->ordinal.value)))
+        return false;
+    world.wipe(survivor);
+    return true;
+}
+
 // While a voter does not serve, the others may be no quorum without the wrong member.
 bool remove_a_voter_that_does_not_serve(World& world) {
     const auto leader = world.cluster.able_leader();
@@ -169,6 +183,7 @@ std::string take_next_step(World& world) {
         waits_for(world, ParkedBy::replica) || waits_for(world, ParkedBy::quorum);
     if (!misses_volumes) return {};
     if (world.bring_volumes_back()) return "bringing the volumes back";
+    if (move_foreign_data_away(world)) return "moving another replica's data away";
     return choose_the_cluster_of_a_volume(world) ? "choosing which cluster to keep" : "";
 }
 

@@ -105,6 +105,10 @@ def read(path):
     return mutants
 
 
+def words(text):
+    return set(re.findall(r"\w+", text))
+
+
 def check(mutants):
     names = [mutant.name for mutant in mutants]
     for mutant in mutants:
@@ -125,6 +129,10 @@ def check(mutants):
         for edit in mutant.edits:
             if "MUTATED" not in edit.replace:
                 raise Wrong(f"{mutant.where}: an edit without MUTATED is live in every life")
+            # A replacement that was not repaired with its source changes the lives of all mutants.
+            dropped = words(edit.find) - words(edit.replace) - {"true", "false"}
+            if dropped:
+                raise Wrong(f"{mutant.where}: without its switch, the edit still drops {', '.join(sorted(dropped))}")
 
 
 def mutated(path, text, mutants):

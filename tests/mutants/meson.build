@@ -11,6 +11,7 @@ mutated_core = [
   'core/lifecycles/volume.cpp', 'core/rules/content.cpp', 'core/rules/identity.cpp', 'core/rules/intent.cpp', 'core/rules/looking.cpp',
   'core/rules/membership_plan.cpp', 'core/rules/readiness.cpp', 'core/rules/record_edits.cpp', 'core/rules/recovery_plan.cpp',
   'core/rules/volume_table.cpp', 'core/step.cpp',
+  'core/rules/operations.cpp',
   'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp',
   'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp']
 mutated_sim = [
@@ -52,7 +53,7 @@ endforeach
 core_mutated = static_library('core_mutated', core_copies,
   '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
   '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
-  '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp', '../../core/rules/operations.cpp',
+  '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp',
   '../../core/rules/adoption.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: together, cpp_args: ['-fno-exceptions', together_args],

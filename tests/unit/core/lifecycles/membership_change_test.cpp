@@ -246,6 +246,14 @@ TEST(MembershipChange, ALearnerIsNotPromotedBeforeTheRecordSaysThatItHasRun) {
     EXPECT_EQ("H16 refuses", moved(turn_membership_change(state)));
 }
 
+TEST(MembershipChange, ALearnerIsNotPromotedWhileAVoterIsAboutToStop) {
+    State state = addition();
+    state.facts.record->turn = Ordinal{1};
+    EXPECT_EQ("none", moved(turn_membership_change(state)));
+    probe(state, 1, {});
+    EXPECT_EQ("H16 PromoteMember -> promoting", moved(turn_membership_change(state)));
+}
+
 // None of these says anything about the learner's content, so it is compared again.
 void after_another_compaction(State& state) {
     state.facts.content->hashes[Ordinal{2}].compact_revision = Revision{5};

@@ -86,6 +86,11 @@ void another_agent_remembers_more(State& state) {
     ++more.index.value;
     report.others[Ordinal{0}] = {state.facts.record->epoch, member_id(0), own(state).nonce, more};
 }
+void record_shows_a_longer_log(State& state) {
+    state.volume.nonce = next_nonce(state);
+    own(state).high_water = state.facts.disk->last;
+    ++own(state).high_water.index.value;
+}
 void order_is_taken_back(State& state) { state.facts.record->rebuild.reset(); }
 void its_member_is_removed(State& state) { own(state).claim = VolumeClaim::expelled; }
 void it_is_admitted(State& state) {
@@ -125,6 +130,7 @@ TEST(Replica, ExaminesItsVolumeAgainWhenWhatItWaitsForChanges) {
         {"R08", claiming(), its_member_is_removed},
         {"R36", claiming(), agent_is_to_stop},
         {"R50", claiming(), another_agent_remembers_more},
+        {"J05", claiming(), record_shows_a_longer_log},
         {"R37", awaiting_admission(), agent_is_to_stop},
         {"R38", awaiting_admission(), record_is_deleted},
         {"R39", awaiting_admission(), store_goes_back},
