@@ -119,6 +119,14 @@ void note_replaced_rollout(Facts& facts, const KnownOperation& before) {
         settings.generation == before.id && settings.generation_failure.empty())
         settings.generation = unkept_generation;
 }
+// The agent chose its generation before it began, perhaps by a record that had gone back.
+void check_first_generation(Facts& facts) {
+    const OperationId newest = known_operation(facts).id;
+    Settings& settings = facts.settings;
+    if (!facts.found_etcd && settings.generation != OperationId{} && newest != OperationId{} &&
+        settings.generation != newest && settings.generation_failure.empty())
+        settings.generation = unkept_generation;
+}
 void note_progress(State& state, const Progress& before) {
     Facts& facts = state.facts;
     const Progress now = progress_of(facts);
@@ -304,11 +312,13 @@ void fold(State& state, const Event& event) {
     const bool begins_life = std::holds_alternative<AgentStarted>(event.observation);
     const Progress before = begins_life ? Progress{} : progress_of(state.facts);
     const KnownOperation operation = known_operation(state.facts);
+    const bool knew_record = state.facts.record_known;
     std::visit(Fold{state}, event.observation);
     give_up_overdue(state);
     accept_older_record(state.facts);
     note_progress(state, before);
     note_replaced_rollout(state.facts, operation);
+    if (!knew_record && state.facts.record_known) check_first_generation(state.facts);
 }
 
 }  // namespace quorate

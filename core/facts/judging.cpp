@@ -129,7 +129,9 @@ void judge_hashes(Facts& facts, const ContentCompared& compared, Instant now) {
     // The members that agree now say nothing about one that differed before and did not answer.
     if (votes.size() == 1 && judged_bad(facts) && some_may_still_answer(facts, compared, now))
         return;
-    std::vector<MemberId> known_report = members_compared(facts, compared);
+    // A member that answered, but was compared with no other, stays in doubt too.
+    std::vector<MemberId> known_report;
+    if (comparable) known_report = members_compared(facts, compared);
     facts.still_doubted = doubted_beside(facts, known_report);
     facts.diverged.clear();
     facts.judged = HashJudgement{HashVerdict::none, comparable ? answered : 0, now};

@@ -56,6 +56,18 @@ bool no_agent_knows_more(const World& world, std::uint8_t by) {
     return true;
 }
 
+// The first leader was elected after an agent may have decided to start its etcd.
+bool formed_just_now(const World& world) {
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
+        const EtcdData* data = world.cluster.data(o);
+        const Instant since = world.oracles.leads_since(o);
+        if (data != nullptr && since != Instant{} && since + unknowable > world.kernel.now &&
+            data->term_at(world.store.record->founders.size() + 1) == data->term)
+            return true;
+    }
+    return false;
+}
+
 // If a member's log continues after the founding entries, it knows that a quorum of founders ran.
 bool some_member_saw_it_form(const World& world, std::uint8_t by, const EtcdData& data) {
     if (!world.store.record) return false;
@@ -63,7 +75,7 @@ bool some_member_saw_it_form(const World& world, std::uint8_t by, const EtcdData
         const EtcdData* theirs = world.cluster.data(o);
         if (o == by || theirs == nullptr || theirs->cluster != data.cluster) continue;
         if (theirs->last_index() > world.store.record->founders.size() &&
-            exchanges_reports(world, by, o))
+            exchanges_reports(world, by, o) && !formed_just_now(world))
             return true;
     }
     return false;
