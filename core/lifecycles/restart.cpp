@@ -160,13 +160,14 @@ bool turn_may_be_taken(const State& state) {
 bool turn_is_still_own(const State& state) { return has_turn(state) && stop_is_safe(state); }
 bool turn_is_useless(const State& state) { return has_turn(state) && !cannot_write(state); }
 // The node may be shutting down while the store is away. Then the probes alone decide, and replicas
-// that were asked together go at different times.
+// that were asked together go at different times. One that has just taken the turn goes first.
 bool turn_cannot_be_recorded(const State& state) {
     const Settings& settings = state.facts.settings;
     const Span wait = settings.policy.command_deadline +
                       settings.policy.probe_period * 3 * std::int64_t{settings.self.value};
+    const Instant since = std::max(state.restart.since, state.facts.operations.turn_seen_at);
     return stop_is_deferred(state) && state.facts.record_unwritten && stop_is_safe(state) &&
-           state.now >= state.restart.since + wait;
+           state.now >= since + wait;
 }
 bool turn_is_being_written(const State& state) { return in_flight<WriteRecord>(state); }
 // The agent with the lease must have seen the turn before it removes a member, or this agent must

@@ -48,7 +48,7 @@ std::optional<Ordinal> reliable_replica_of(const Facts& facts, const ListedMembe
 
 // etcd or another agent has found this member's content wrong. Its removal may be under way, by an
 // agent that has not seen the turn yet. A doubt that includes the own member removes no one.
-bool is_condemned_by_others(const State& state, MemberId id) {
+bool content_was_found_wrong(const State& state, MemberId id) {
     const std::vector<MemberId> named = accused(state.facts);
     if (std::ranges::find(named, id) != named.end()) return true;
     const ReplicaEntry* own = own_entry(state.facts);
@@ -196,7 +196,7 @@ bool quorum_can_spare_own_member(const State& state) {
     const std::size_t voters = voters_of(*list).size();
     const auto reliable =
         static_cast<std::size_t>(std::ranges::count_if(list->members, [&](const auto& member) {
-            return reliable_replica_of(facts, member) && !is_condemned_by_others(state, member.id);
+            return reliable_replica_of(facts, member) && !content_was_found_wrong(state, member.id);
         }));
     if (facts.desired->size() < 3 && voters <= facts.desired->size()) return reliable + 1 >= voters;
     return reliable >= quorum(voters);

@@ -496,6 +496,14 @@ TEST(Restart, OfAPodGoesByProbesWhenTheRecordCannotBeWritten) {
     EXPECT_EQ("Y08 -> ending", moved(turn_restart(state)));
     EXPECT_EQ("none", moved(turn_restart(without(state, 1))));
 }
+TEST(Restart, ThatGoesByProbesWaitsForAReplicaThatHasJustTakenTheTurn) {
+    State state = terminating(0);
+    state.facts.record_unwritten = true;
+    state.restart.since = now - seconds(10);
+    state.facts.record->turn = Ordinal{1};
+    state.facts.operations.turn_seen_at = now - seconds(1);
+    EXPECT_EQ("none", moved(turn_restart(state)));
+}
 TEST(Restart, WaitsWhileTheQuorumNeedsTheMemberOrAnotherHasTheTurn) {
     EXPECT_EQ("Y12 WriteRecord -> checking", moved(turn_restart(terminating(2))));
     EXPECT_EQ("none", moved(turn_restart(without(terminating(2), 0))));
