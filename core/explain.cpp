@@ -100,6 +100,8 @@ struct Seen {
         const MemberStatus& status = seen.status;
         const std::string replica = "replica " + ordinal_text(seen.ordinal);
         if (status.unresolved) return replica + " cannot be probed: its name does not resolve";
+        if (status.machine_is_away)
+            return replica + " does not answer, and neither does its server";
         if (!status.answers) return replica + " does not answer";
         return replica +
                (status.learner  ? " answers as a learner"

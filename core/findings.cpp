@@ -90,7 +90,7 @@ std::optional<VoterVolumes> voter_volumes(const State& state) {
     const auto plan = recovery_plan(state);
     // The members of a copy never start, however many volumes it has.
     if (!plan || !facts.desired || is_copy(facts)) return std::nullopt;
-    VoterVolumes volumes{{}, plan->silent, plan->gone, 0, facts.desired->size()};
+    VoterVolumes volumes{{}, plan->silent, plan->gone, 0, facts.desired->replicas};
     for (const Survivor& survivor : plan->survivors)
         volumes.intact.push_back(survivor.ordinal);
     std::size_t voters = volumes.intact.size() + volumes.silent.size() + volumes.lost.size();
@@ -286,8 +286,11 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                    replica,
                    member.since,
                    "its member is not serving, as seen from " + named({facts.settings.self}),
-                   "replaces the member after " +
-                       to_string(silence_limit(facts, replica).us / 1'000'000) + " s of downtime",
+                   keeps_its_vote(state, member)
+                       ? "keeps the member, since its removal would make the cluster no safer"
+                       : "replaces the member after " +
+                             to_string(silence_limit(facts, replica).us / 1'000'000) +
+                             " s of downtime",
                    {"wait, or look for the cause in etcd's log", log_of(replica)}};
 }
 

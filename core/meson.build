@@ -14,7 +14,7 @@ core_facts = static_library('core_facts',
 core_rules = static_library('core_rules',
   'rules/content.cpp', 'rules/etcd_versions.cpp', 'rules/identity.cpp', 'rules/intent.cpp',
   'rules/looking.cpp', 'rules/needs.cpp', 'rules/recovery_plan.cpp', 'rules/recovery_table.cpp',
-  'rules/membership_plan.cpp', 'rules/readiness.cpp', 'rules/record_edits.cpp', 'rules/space.cpp',
+  'rules/membership_plan.cpp', 'rules/readiness.cpp', 'rules/record_edits.cpp', 'rules/slow_disks.cpp', 'rules/space.cpp',
   'rules/version_gate.cpp', 'rules/volume_table.cpp', 'rules/waking.cpp', 'rules/backup/losses.cpp',
   'rules/backup/deletion.cpp', 'rules/backup/choice.cpp', 'rules/backup/retention.cpp',
   'rules/backup/health.cpp', 'rules/backup/partial_restore.cpp', 'rules/backup/authentication.cpp',
@@ -39,11 +39,13 @@ core_lifecycles = static_library('core_lifecycles',
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, cpp_args: '-fno-exceptions')
 
+# When it moves a message, g++ 12 warns of the alternatives that the message does not hold.
+consensus_args = ['-fno-exceptions', together_args, gcc ? '-Wno-maybe-uninitialized' : []]
 # Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
 core_consensus = static_library('core_consensus',
-  'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp',
-  include_directories: root, link_with: core_model,
-  override_options: together, cpp_args: ['-fno-exceptions', together_args])
+  'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
+  'consensus/contacts.cpp', 'consensus/joining.cpp',
+  include_directories: root, link_with: core_rules, override_options: together, cpp_args: consensus_args)
 
 subdir('wire')
 subdir('engine')

@@ -30,7 +30,7 @@ std::string member_named(const Facts& facts, MemberId id) {
 }
 
 std::string fault_of_exit(const Facts& facts, const ChildExit& exit) {
-    const bool scaled_away = facts.desired && facts.settings.self.value >= facts.desired->replicas;
+    const bool scaled_away = facts.desired && facts.settings.self.value >= facts.desired->size();
     if (exit.exit_class == ExitClass::stopped) return {};
     // A removed member may also end with a panic, if it is probed just then.
     const bool may_be_removed = exit.exit_class == ExitClass::removed ||
@@ -112,9 +112,9 @@ std::string fault_in(const State& before, const Event& event, const Decision& de
 std::string request_in(const State& before, const Event& event) {
     const Facts& facts = before.facts;
     if (const auto* seen = std::get_if<DesiredSeen>(&event.observation);
-        seen != nullptr && facts.desired && facts.desired->replicas != seen->desired.replicas)
-        return "the replica count was changed from " + std::to_string(facts.desired->replicas) +
-               " to " + std::to_string(seen->desired.replicas);
+        seen != nullptr && facts.desired && facts.desired->size() != seen->desired.size())
+        return "the replica count was changed from " + std::to_string(facts.desired->size()) +
+               " to " + std::to_string(seen->desired.size());
     if (std::holds_alternative<StopRequested>(event.observation))
         return named(facts.settings.self) + " was asked to stop";
     if (std::holds_alternative<RecoveryApproved>(event.observation))
@@ -205,7 +205,7 @@ std::vector<std::string> known_in(const State& state) {
                 position_text(entry.surviving.value_or(entry.high_water)));
         }
     if (facts.desired)
-        lines.push_back("desired replicas: " + std::to_string(facts.desired->replicas));
+        lines.push_back("desired replicas: " + std::to_string(facts.desired->size()));
     return lines;
 }
 

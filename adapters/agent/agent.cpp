@@ -58,7 +58,8 @@ struct Probing {
           names(loop, {host_of(settings.addresses.at(settings.self.value))},
                 [&log](const std::string& line) { log.line(log::Level::warning, line); }),
           prober(loop, tasks, members, settings, std::move(post),
-                 config.network.by_name ? &names : nullptr) {}
+                 config.network.names_are_in_dns ? &names : nullptr,
+                 config.network.machine_is_away) {}
 
     void stop() {
         prober.stop();
@@ -211,6 +212,7 @@ class Agent {
         tick_timer_.set(seconds(1), [this] {
             if (backup_) backup_->refresh();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
+            probing_.prober.syncs_take(health_.sync_time_so_far());
             follow_state();  // indexes change without events; this shows them to people
             stop_.tick(inbox_.state(), outbox_.etcd_pid() != 0);
             reporter_.tick(inbox_.now());
@@ -226,7 +228,8 @@ class Agent {
                 .certificate = health_.certificate_warning(inbox_.state(), outbox_.etcd_trusts()),
                 .former_data = outbox_.former_data().found(),
                 .backup = backup_ ? backup_->report() : BackupReport(),
-                .problems = health_.problems(inbox_.state())};
+                .problems = health_.problems(inbox_.state()),
+                .sync_time = health_.sync_time()};
     }
 
     // Only a surplus replica gives up its clients, whatever another agent asks.

@@ -225,7 +225,12 @@ struct Outbox::Execute {
             auto swapped = self->store_.swap(body);
             return std::function<void()>([self, id, swapped = std::move(swapped)] {
                 if (!swapped) {
-                    self->ended({id, outcome_of(swapped.error(), Refusal::disk), Nothing{}});
+                    const Failure& failure = swapped.error();
+                    const bool is_of_a_file = failure.where.starts_with('/');
+                    self->ended(
+                        {id,
+                         outcome_of(failure, is_of_a_file ? Refusal::disk : Refusal::not_reachable),
+                         Nothing{}});
                 } else if (swapped->conflict) {
                     self->hooks_.post(RecordSeen{swapped->now, {}});
                     self->ended(
@@ -487,7 +492,7 @@ std::optional<Ordinal> Outbox::replica_to_drain(const RemoveMember& remove) cons
     const std::optional<Desired> desired = hooks_.desired();
     for (const auto& [ordinal, status] : prober_.latest())
         if (status.member_id == remove.member_id && status.serves && desired &&
-            ordinal >= desired->replicas && Ordinal{ordinal} != remove.via &&
+            !desired->includes(Ordinal{ordinal}) && Ordinal{ordinal} != remove.via &&
             stops_gracefully(status.version, config_.extra_arguments))
             return Ordinal{ordinal};
     return std::nullopt;

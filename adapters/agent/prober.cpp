@@ -8,14 +8,15 @@
 namespace quorate::agent {
 
 Prober::Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
-               Names* names)
+               Names* names, std::function<bool(Ordinal)> machine_is_away)
     : loop_(loop),
       timer_(loop),
       tasks_(tasks),
       members_(members),
       settings_(std::move(settings)),
       post_(std::move(post)),
-      names_(names) {}
+      names_(names),
+      machine_is_away_(std::move(machine_is_away)) {}
 
 void Prober::probe(const std::vector<Ordinal>& replicas) {
     std::map<std::uint32_t, Target> next;
@@ -92,7 +93,7 @@ void Prober::ask(Ordinal ordinal) {
     const bool own = ordinal == settings_.self;
     if (own && !own_runs_) return answered(ordinal, MemberStatus{}, std::nullopt);
     target.under_way = true;
-    const Span deadline = std::max(settings_.policy.probe_period, seconds(1));
+    const Span deadline = std::max({settings_.policy.probe_period, seconds(1), slow_deadline_});
     tasks_.run([this, ordinal, deadline, own] {
         auto client = members_.client(ordinal);
         MemberStatus status = client->status(deadline);
@@ -100,6 +101,8 @@ void Prober::ask(Ordinal ordinal) {
             client = members_.client(ordinal);
             status = client->status(deadline);
         }
+        if (!status.answers && !own && machine_is_away_)
+            status.machine_is_away = machine_is_away_(ordinal);
         std::optional<MemberList> list;
         if (own && status.answers && !status.learner) {
             auto answer = client->members(Freshness::local, deadline);

@@ -17,9 +17,9 @@ class Prober {
   public:
     using Post = std::function<void(Observation)>;
 
-    // `names`: null when replicas are reached by IP address.
+    // `names`: null when replicas are reached by IP address. `machine_is_away`: as in Network.
     Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
-           Names* names = nullptr);
+           Names* names = nullptr, std::function<bool(Ordinal)> machine_is_away = {});
 
     void probe(const std::vector<Ordinal>& replicas);  // replaces the set
     void stop();
@@ -32,6 +32,9 @@ class Prober {
         own_runs_ = runs;
         latest_.erase(settings_.self.value);
     }
+    // A read waits for the syncs of the writes before it, on several members. So on slow disks a
+    // probe gets more time.
+    void syncs_take(Span sync_time) { slow_deadline_ = std::min(sync_time * 15, seconds(5)); }
     // Probes this replica at once, because there is news of it.
     void ask_now(Ordinal ordinal);
     // Probes this replica often for a moment, because its member is about to start or to become a
@@ -69,7 +72,9 @@ class Prober {
     Members& members_;
     Settings settings_;
     Post post_;
+    Span slow_deadline_;
     Names* names_;
+    std::function<bool(Ordinal)> machine_is_away_;
     bool own_runs_ = false;
     std::map<std::uint32_t, Target> targets_;
     std::map<std::uint32_t, MemberStatus> latest_;

@@ -93,7 +93,7 @@ void Reporter::publish() {
     const State& state = hooks_.state();
     const std::optional<Desired>& desired = state.facts.desired;
     const bool expects_peers =
-        config_.policy.peers_wait != Span{} && desired && desired->replicas > 1;
+        config_.policy.peers_wait != Span{} && desired && desired->size() > 1;
     if (!expects_peers) peer_reported_at_ = clock::since_boot();
     const Epoch epoch = state.facts.record ? state.facts.record->epoch : Epoch{};
     if (std::exchange(epoch_, epoch) != epoch) size_reached_.reset();

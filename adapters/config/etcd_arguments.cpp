@@ -114,11 +114,12 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra) {
 std::vector<std::string> etcd_arguments(const AgentConfig& config, const Settings& settings,
                                         const StartEtcd& start) {
     const ReplicaAddress& own = settings.addresses.at(config.self.value);
+    const std::string& public_url = config.network.public_client_url;
     std::vector<std::string> arguments = {
         "--name=" + start.name,
         "--data-dir=" + (config.paths.volume / "etcd").string(),
         "--listen-client-urls=" + config.network.listen_client_url,
-        "--advertise-client-urls=" + own.client_url,
+        "--advertise-client-urls=" + (public_url.empty() ? own.client_url : public_url),
         "--listen-peer-urls=" + config.network.listen_peer_url,
         "--initial-advertise-peer-urls=" + own.peer_url,
         "--initial-cluster=" + start.initial_cluster,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,11 @@ struct Network {
     // Members are known by name, which may resolve late or to an old address. So a connection is
     // accepted by its certificate alone.
     bool by_name = false;
+    bool names_are_in_dns = false;  // a failure of DNS then excuses a silent member
+    // What clients are told of this member, if they cannot resolve its name; otherwise empty.
+    std::string public_client_url;
+    // For MemberStatus::machine_is_away; empty: never. It may block, and run on any thread.
+    std::function<bool(Ordinal)> machine_is_away;
     peer::Address agent;                // where this agent takes reports of others
     std::vector<peer::Address> agents;  // by ordinal, of every replica there may be
 };

@@ -64,6 +64,8 @@ constexpr Key keys[] = {
     {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
     {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
     {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
+    {"election_timeout",     &Choices::election_timeout,    milliseconds(100), "etcd's election timeout, of which the heartbeat interval is a tenth"},
+    {"election_timeout_max", &Choices::election_timeout_max, none, "servers raise election_timeout up to this when their disks are slow"},
     {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
     {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
     {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
@@ -258,7 +260,18 @@ std::vector<std::string> extra_arguments_of(const Choices& choices) {
     Arguments arguments = choices.etcd_arguments;
     if (choices.quota)
         arguments.push_back("--quota-backend-bytes=" + std::to_string(choices.quota->value));
+    if (choices.election_timeout != Choices().election_timeout) {
+        const std::int64_t ms = choices.election_timeout.us / 1'000;
+        arguments.push_back("--election-timeout=" + std::to_string(ms));
+        arguments.push_back("--heartbeat-interval=" + std::to_string(ms / 10));
+    }
     return arguments;
+}
+
+bool names_timings_of_etcd(const Choices& choices) {
+    return std::ranges::any_of(choices.etcd_arguments, [](const std::string& argument) {
+        return argument.find("-election-timeout") <= 1 || argument.find("-heartbeat-interval") <= 1;
+    });
 }
 
 Result<void> check_together(const Choices& choices) {
@@ -274,6 +287,7 @@ Result<void> check_together(const Choices& choices) {
          policy.restart_backoff_max},
         {"agent_backoff_min", choices.agent_backoff_min, "agent_backoff_max",
          choices.agent_backoff_max},
+        {"election_timeout", choices.election_timeout, "etcd's limit", seconds(50)},
         {"probe_period", policy.probe_period, "heartbeat_period", policy.heartbeat_period},
         {"probe_period", policy.probe_period, "unresponsive_after", policy.unresponsive_after},
         {"probe_period", policy.probe_period, "quorum_lost_after", policy.quorum_lost_after},
@@ -283,6 +297,9 @@ Result<void> check_together(const Choices& choices) {
             return refused(std::string(order.less) + " (" + to_text(order.low) +
                                ") is longer than " + order.more + " (" + to_text(order.high) + ")",
                            order.less);
+    if (choices.election_timeout != Choices().election_timeout && names_timings_of_etcd(choices))
+        return refused("etcd_arguments sets the timings of etcd too; keep one of the two",
+                       "election_timeout");
     return {};
 }
 

@@ -32,7 +32,9 @@ struct Choices {
     Span agent_backoff_max = seconds(10);
     std::uint32_t snapshot_count = 10'000;
     Bytes journal_bytes_max{std::uint64_t{64} << 20};
-    std::optional<Bytes> quota;  // absent: that of `etcd_arguments`, or else etcd's default
+    std::optional<Bytes> quota;          // absent: that of `etcd_arguments`, or else etcd's default
+    Span election_timeout = seconds(1);  // as etcd's default
+    Span election_timeout_max = seconds(5);
     std::vector<std::string> etcd_arguments;  // beside those that quorate manages
     std::string backup_store;                 // empty: no continuous backup
     std::string backup_schedule;              // empty: each day
@@ -57,8 +59,12 @@ Result<void> set(Choices& choices, const std::string& assignment);  // "KEY=VALU
 // nothing.
 Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file);
 
-// What etcd gets beside the flags that Quorate manages: `etcd_arguments`, and then the quota.
+// What etcd gets beside the flags that Quorate manages: `etcd_arguments`, and then the quota and
+// the timings.
 std::vector<std::string> extra_arguments_of(const Choices& choices);
+
+// A person has set the election timeout or the heartbeat interval in `etcd_arguments`.
+bool names_timings_of_etcd(const Choices& choices);
 
 // Refuses values that are valid one by one but not together.
 Result<void> check_together(const Choices& choices);

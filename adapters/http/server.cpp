@@ -16,6 +16,7 @@
 #include <list>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "adapters/http/stream.hpp"
 
@@ -106,8 +107,9 @@ class RequestReader {
         parser_.body_limit(serving.body_max);
     }
 
-    // Takes what it can use off `received`. nullopt: the request is not complete yet.
-    std::optional<Page> answer(std::string& received, Call call) {
+    // Takes what it can use off `received`. Returns the call, or the page that refuses it. nullopt:
+    // the request is not complete yet.
+    std::optional<std::variant<Call, Page>> take(std::string& received, Call call) {
         boost::system::error_code error;
         while (!received.empty() && !parser_.is_done() && !error)
             received.erase(0, parser_.put(boost::asio::buffer(received), error));
@@ -121,8 +123,7 @@ class RequestReader {
         call.method = request.method_string();
         call.path = target.substr(0, target.find('?'));
         call.body = request.body();
-        if (call.method == serving_.method || (serving_.method == "GET" && is_head()))
-            return serving_.answer(call);
+        if (call.method == serving_.method || (serving_.method == "GET" && is_head())) return call;
         return Page{405, "method not allowed; use " + serving_.method + "\n"};
     }
 
@@ -183,6 +184,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         if (!socket.is_open()) return;
         server->open.erase(place);
         socket.close();
+        const auto last_owner = std::move(awaiting_answer);
     }
 
     void await(Moved what, void (Connection::*then)()) {
@@ -199,10 +201,20 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
     void read() {
         Moved moved = Moved::some;
         while ((moved = stream->read(text)) == Moved::some)
-            if (auto page = request->answer(text, {{}, {}, {}, address, stream->tls()}))
-                return answer(*page);
+            if (const auto taken = request->take(text, {{}, {}, {}, address, stream->tls()}))
+                return std::visit([this](const auto& one) { answer(one); }, *taken);
         if (moved == Moved::ended) return part();
         await(moved, &Connection::read);
+    }
+
+    void answer(const Call& call) {
+        if (!server->serving.answer_later) return answer(server->serving.answer(call));
+        awaiting_answer = shared_from_this();
+        // A weak pointer, because another thread may destroy the last copy of this function.
+        server->serving.answer_later(call, [weak = weak_from_this()](const Page& page) {
+            const auto self = weak.lock();
+            if (self && std::exchange(self->awaiting_answer, nullptr)) self->answer(page);
+        });
     }
 
     void answer(const Page& page) {
@@ -250,6 +262,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
     Descriptor socket;
     Timer limit;
     std::list<Connection*>::iterator place;
+    std::shared_ptr<Connection> awaiting_answer;  // itself, while no callback keeps it alive
     std::optional<Stream> stream;
     std::optional<RequestReader> request;
     std::string text;  // what the reader has not used yet, then the answer

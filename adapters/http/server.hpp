@@ -35,11 +35,14 @@ struct Call {
     const ssl_st* tls = nullptr;  // of the connection; it has the client's certificate
 };
 
+// Sends the answer. To be called on the loop, at most once; it does nothing if the client has gone.
+using Respond = std::function<void(const Page&)>;
+
 struct Serving {
-    std::function<Page(const Call&)> answer;  // called on the loop
-    std::string method = "GET";               // others are refused; GET includes HEAD
-    std::size_t body_max = 0;                 // bytes; a longer one is refused
-    Span patience = seconds(10);              // for a connection's first request and its answer
+    std::function<Page(const Call&)> answer = {};  // called on the loop
+    std::string method = "GET";                    // others are refused; GET includes HEAD
+    std::size_t body_max = 0;                      // bytes; a longer one is refused
+    Span patience = seconds(10);  // for a connection's first request and its answer
     // After a first request that was answered with 200, a connection may send more requests for
     // this long. Zero: it may send only one.
     Span kept = {};
@@ -47,6 +50,8 @@ struct Serving {
     // HTTP is read. TLS writes may raise SIGPIPE, so the loop's thread has to block it. Not set:
     // plain HTTP.
     std::function<std::shared_ptr<ssl_ctx_st>()> tls = {};
+    // Instead of `answer`, for pages that take time. The Call is valid only during the call.
+    std::function<void(const Call&, Respond)> answer_later = {};
 };
 
 // Limits for one server, and for one client address. Together with a second server this leaves room

@@ -31,15 +31,21 @@ Result<std::optional<Desired>> read_desired(const std::filesystem::path& path) {
             path);
     if (policy != "ordered" && policy != "parallel")
         return wrong("field policy is neither \"ordered\" nor \"parallel\"", path);
-    return std::optional<Desired>(
-        Desired{replicas.get<std::uint32_t>(),
-                policy == "ordered" ? PodManagement::ordered : PodManagement::parallel});
+    Desired desired{replicas.get<std::uint32_t>(),
+                    policy == "ordered" ? PodManagement::ordered : PodManagement::parallel};
+    // Only a server writes this field.
+    const auto vacant = json.value("vacant", nlohmann::json(0U));
+    if (!vacant.is_number_unsigned() || vacant.get<std::uint64_t>() >> desired.replicas != 0)
+        return wrong("field vacant names no replicas", path);
+    desired.vacant = vacant.get<std::uint32_t>();
+    return std::optional(desired);
 }
 
 Result<void> write_desired(const std::filesystem::path& path, const Desired& desired) {
-    const nlohmann::json json = {
+    nlohmann::json json = {
         {"replicas", desired.replicas},
         {"policy", desired.policy == PodManagement::ordered ? "ordered" : "parallel"}};
+    if (desired.vacant != 0) json.emplace("vacant", desired.vacant);
     auto lock = FileLock::wait(path.string() + ".lock");
     if (!lock) return tl::unexpected(lock.error());
     return replace_file(path, json.dump() + "\n");

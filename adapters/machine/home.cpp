@@ -15,6 +15,11 @@ bool is_pod(const Layout& layout) {
     return std::filesystem::exists(layout.pod(), error);
 }
 
+bool is_server(const Layout& layout) {
+    std::error_code error;
+    return std::filesystem::exists(layout.server(), error);
+}
+
 Layout home_at(const std::string& dir) {
     std::error_code error;
     std::filesystem::path path = std::filesystem::absolute(dir, error).lexically_normal();
@@ -40,6 +45,7 @@ std::optional<pid_t> running_up(const Layout& layout) {
 }
 
 std::string cluster_name(const Layout& layout) {
+    if (const auto shared = read_file(layout.name()); shared && *shared) return **shared;
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
     std::error_code error;  // through a link it is the same cluster

@@ -12,6 +12,9 @@ namespace quorate::machine {
 // Whether the directory is that of a pod's agent.
 bool is_pod(const Layout& layout);
 
+// Whether it is that of a server of a cluster.
+bool is_server(const Layout& layout);
+
 // Absolute and without "..", so that it is valid in any working directory.
 Layout home_at(const std::string& dir);
 
@@ -21,10 +24,11 @@ std::string in_dir(const Layout& layout);
 // Whether a process holds this lock file (adapters/machine/file_lock.hpp).
 bool is_held(const std::filesystem::path& lock);
 
-// The pid of the `up` that runs there.
+// The pid of the `up` or the server that runs there.
 std::optional<pid_t> running_up(const Layout& layout);
 
-// HOST:DIRECTORY, as the backups of the cluster in this directory name it.
+// As its backups name the cluster of this directory: HOST:DIRECTORY, or the name that its servers
+// share.
 std::string cluster_name(const Layout& layout);
 
 }  // namespace quorate::machine

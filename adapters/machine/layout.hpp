@@ -1,11 +1,13 @@
-// All paths under a directory D of `quorate up`. The agent, the supervisor and every command use
-// this class.
+// All paths under a directory D of `quorate up` or of `quorate server`. The agent, its supervisor
+// and every command use this class.
 #pragma once
 
 #include <cstddef>
 #include <filesystem>
+#include <functional>
 #include <string>
 
+#include "adapters/base/result.hpp"
 #include "core/base/ids.hpp"
 
 namespace quorate::machine {
@@ -34,6 +36,17 @@ class Layout {
     // Changes that wait for the store of the backup. All agents share them, since the next leader's
     // goes on with them.
     std::filesystem::path spool() const { return root_ / "spool"; }
+
+    // Only in the directory of a server, which has one replica. There the files above are copies of
+    // what the servers have agreed on (adapters/places/server/shared_files.hpp).
+    std::filesystem::path server() const { return cluster() / "server.json"; }
+    std::filesystem::path acceptor() const { return cluster() / "acceptor"; }
+    std::filesystem::path name() const { return cluster() / "name"; }    // of the cluster
+    std::filesystem::path token() const { return cluster() / "token"; }  // the long-lived one
+    std::filesystem::path tls_names() const { return cluster() / "tls-names"; }
+    std::filesystem::path server_socket() const {
+        return socket(Ordinal{0}).parent_path() / "server.sock";
+    }
 
     // The volume of one replica. It stays when the replica is removed, as volume claims do.
     std::filesystem::path replica(Ordinal ordinal) const {
@@ -72,6 +85,11 @@ class Layout {
 
     std::filesystem::path root_;
 };
+
+// Reads and writes shared files in the directory that it is given. It may be called more than once.
+using FileChange = std::function<Result<void>(const Layout&)>;
+// Makes such a change for all agents of a cluster.
+using ChangeSharedFiles = std::function<Result<void>(const FileChange&)>;
 
 // Ports of one replica: four in a row, and ten from one replica to the next, from the base.
 inline constexpr int ports_each = 4;

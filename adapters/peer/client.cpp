@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/base/file_stamps.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/peer/trust.hpp"
@@ -38,23 +37,15 @@ std::optional<std::string> not_the_peer(const Shown& shown, Ordinal peer) {
 struct Client::Wire {
     Wire(Address its_address, Files its_files, Ordinal its_self, Ordinal its_peer)
         : address(std::move(its_address)),
-          files(std::move(its_files)),
+          pem(std::move(its_files), End::client),
           self(its_self),
           peer(its_peer) {}
 
     std::string where() const { return to_text(address); }
 
-    // If the files are being replaced just now, the ones that were read before stay in use, and the
-    // next call checks again.
     Result<void> look_at_files() {
-        const auto now = stamps_of({files.ca, files.cert, files.key});
-        if (pem && now == stamps) return {};
-        auto fresh = read(files, End::client);
-        if (!fresh && !pem) return tl::unexpected(fresh.error());
-        if (!fresh) return {};
-        pem = std::move(*fresh);
-        stamps = now;
-        http = http::Client();  // an open connection still uses the old files
+        // An open connection still uses the old files.
+        if (QUORATE_TRY(pem.refresh())) http = http::Client();
         return {};
     }
 
@@ -65,7 +56,7 @@ struct Client::Wire {
     Result<http::Response> post(std::string_view path, std::string body, Span deadline) {
         http::Request request = request_to(address, path);
         request.body = std::move(body);
-        request.secure = [this](ssl_ctx_st* context) { equip(context, *pem, judge); };
+        request.secure = [this](ssl_ctx_st* context) { equip(context, pem.get(), judge); };
         why_not.reset();
         auto response = http.fetch(request, deadline);
         if (why_not) return refused(*why_not, where());
@@ -87,11 +78,9 @@ struct Client::Wire {
     }
 
     const Address address;
-    const Files files;
+    CurrentPem pem;
     const Ordinal self;
     const Ordinal peer;
-    std::vector<FileStamp> stamps;  // of the files as they were read
-    std::optional<Pem> pem;
     std::uint64_t session = 0;
     std::optional<std::string> why_not;  // why one of the two ends does not trust the other
     const Judge judge{[this](const Shown& shown) {

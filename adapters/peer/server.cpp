@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/base/file_stamps.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/peer/trust.hpp"
@@ -37,20 +36,13 @@ Result<void> make_room(const std::filesystem::path& socket) {
 struct Server::Running {
     Running(Address at, Files its_files, Ordinal its_self, Handlers its_handlers)
         : address(std::move(at)),
-          files(std::move(its_files)),
+          pem(std::move(its_files), End::server),
           self(its_self),
           handlers(std::move(its_handlers)) {}
 
-    // If the files are being replaced just now, the ones that were read before stay in use, and the
-    // next connection checks again.
     Result<std::shared_ptr<ssl_ctx_st>> tls() {
-        const auto now = stamps_of({files.ca, files.cert, files.key});
-        if (now == stamps) return context;
-        const auto pem = read(files, End::server);
-        if (!pem && !context) return tl::unexpected(pem.error());
-        if (!pem) return context;
-        stamps = now;
-        return context = server_context(*pem, judge);
+        if (QUORATE_TRY(pem.refresh())) context = server_context(pem.get(), judge);
+        return context;
     }
 
     bool believes(const Shown& shown) const {
@@ -125,12 +117,11 @@ struct Server::Running {
     }
 
     Address address;
-    const Files files;
+    CurrentPem pem;
     const Ordinal self;
     const Handlers handlers;
     const Judge judge{[this](const Shown& shown) { return believes(shown); }};
     Sessions sessions{self};
-    std::vector<FileStamp> stamps;  // of the files that the context was made of
     std::shared_ptr<ssl_ctx_st> context;
     Loop loop;
     std::unique_ptr<http::Server> http;

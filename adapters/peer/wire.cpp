@@ -58,7 +58,7 @@ std::optional<SignedReport> from_wire(std::string_view bytes) {
                         message.session(), message.answers(), message.taken()};
 }
 
-Result<Pem> read(const Files& files, End end) {
+static Result<Pem> read(const Files& files, End end) {
     auto ca = read_pem(files.ca);
     if (!ca) return tl::unexpected(ca.error());
     auto cert = read_pem(files.cert);
@@ -71,6 +71,17 @@ Result<Pem> read(const Files& files, End end) {
     if (const auto distrusted = distrust(*cert, *ca, end))
         return refused(distrusted->cause + ": " + meaning_of(distrusted->doubt), files.cert);
     return Pem{std::move(*ca), std::move(*cert), std::move(*key)};
+}
+
+Result<bool> CurrentPem::refresh() {
+    auto now = stamps_of({files_.ca, files_.cert, files_.key});
+    if (pem_ && now == stamps_) return false;
+    auto fresh = read(files_, end_);
+    if (!fresh && !pem_) return tl::unexpected(fresh.error());
+    if (!fresh) return false;
+    pem_ = std::move(*fresh);
+    stamps_ = std::move(now);
+    return true;
 }
 
 std::string listed(const std::vector<std::string>& names) {

@@ -1,5 +1,5 @@
 // Encodes signed reports, reads the files of a certificate, and words the messages that server and
-// client share. Internal header of adapters/peer.
+// client share. Only for adapters/peer and adapters/servers.
 #pragma once
 
 #include <filesystem>
@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/base/file_stamps.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/peer/files.hpp"
 #include "adapters/peer/signed_report.hpp"
@@ -27,9 +28,23 @@ std::string to_wire(const SignedReport& signed_report);
 // nullopt: the bytes hold no report, or one with impossible values.
 std::optional<SignedReport> from_wire(std::string_view bytes);
 
-// Refused when the other end would not accept them. The message here explains more than a TLS
-// alert.
-Result<Pem> read(const Files& files, End end);
+// The content of the files, which may be renewed at any time.
+class CurrentPem {
+  public:
+    CurrentPem(Files files, End end) : files_(std::move(files)), end_(end) {}
+
+    // True: the content has changed. While the files are being replaced, the former content stays.
+    // Refused: there is none, and the other end would not accept the files. The message here
+    // explains more than a TLS alert.
+    Result<bool> refresh();
+    const Pem& get() const { return *pem_; }  // after a refresh has succeeded
+
+  private:
+    Files files_;
+    End end_;
+    std::vector<FileStamp> stamps_;
+    std::optional<Pem> pem_;
+};
 
 // For messages: the names in the other end's certificate.
 std::string listed(const std::vector<std::string>& names);

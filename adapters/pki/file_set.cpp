@@ -64,14 +64,15 @@ Result<void> open_as(const fs::path& model, const fs::path& dir) {
 // The name of the directory that holds the parts.
 Result<std::string> make_set(const fs::path& dir, const std::string& name,
                              const std::vector<Part>& parts) {
+    const bool is_for_group =
+        std::ranges::any_of(parts, [](const Part& part) { return part.mode == group_may_read; });
+    if (is_for_group) QUORATE_TRY(open_as(dir, dir / pairs));
     std::string made = (dir / pairs / (name + ".XXXXXX")).string();
     if (::mkdtemp(made.data()) == nullptr) return failed("create a directory", errno, made);
-    if (std::ranges::any_of(parts, [](const Part& part) { return part.mode == group_may_read; })) {
-        QUORATE_TRY(open_as(dir, dir / pairs));
-        QUORATE_TRY(open_as(dir, made));
-    }
     for (const Part& part : parts)
         QUORATE_TRY(write_part(fs::path(made) / part.name, part));
+    // Only now: for an owner that is not in the group, this ends the inheritance of the group.
+    if (is_for_group) QUORATE_TRY(open_as(dir, made));
     return fs::path(made).filename().string();
 }
 

@@ -1,2 +1,3 @@
 subdir('machine')
 subdir('pod')
+subdir('server')

@@ -10,6 +10,9 @@
 //     store         files                       StatefulSet, ConfigMap, Lease
 //     a stop        begins at once              waits until the quorum can spare the member
 //     people read   only the log                also Events and the pod's conditions
+//
+// A server (server/server_place.hpp) is as a machine with one replica, except that its store is the
+// agreement of all servers, and its network has the names of a hosts file.
 #pragma once
 
 #include <memory>

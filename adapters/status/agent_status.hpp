@@ -82,9 +82,10 @@ struct AgentReport {
     // Without TLS, the authentication of etcd 3.6 denies the agent even the member's status. Then
     // the member is not ready, but serves clients that log in.
     bool denies_agent = false;
-    bool disk_stalls = false;         // a test write to etcd's disk has not ended in time
-    std::string stop_waits_for = {};  // "replica 2 to serve"; empty: no stop is deferred
-    std::string refusal = {};         // of the last request that this agent was given
+    bool disk_stalls = false;            // a test write to etcd's disk has not ended in time
+    std::optional<Span> sync_time = {};  // the median of such writes
+    std::string stop_waits_for = {};     // "replica 2 to serve"; empty: no stop is deferred
+    std::string refusal = {};            // of the last request that this agent was given
     SetAsideReport set_aside = {};
 };
 

@@ -125,6 +125,15 @@ struct JsonCodec<MemberId> : HexCodec<MemberId> {};
 template <>
 struct JsonCodec<OperationId> : HexCodec<OperationId> {};
 
+// In microseconds.
+template <>
+struct JsonCodec<Span> {
+    static nlohmann::json write(Span span) { return span.us; }
+    static void read(const nlohmann::json& json, Span& span) {
+        span.us = decoded<std::int64_t>(json);
+    }
+};
+
 // In microseconds since 1970.
 template <>
 struct JsonCodec<Instant> {

@@ -1,6 +1,7 @@
 #include "adapters/status/merge.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -79,13 +80,11 @@ void insert_by_topic(std::vector<Finding>& findings, const Finding& one) {
     findings.insert(std::ranges::find_if(findings, is_later), one);
 }
 
-std::vector<Finding> findings_from(const Known& known, std::uint32_t desired,
+std::vector<Finding> findings_from(const Known& known, const Desired& desired,
                                    const Answers& answers, bool serving) {
-    std::vector<Ordinal> expected;
-    for (std::uint32_t i = 0; i < desired; ++i)
-        expected.push_back({i});
+    std::vector<Ordinal> expected = desired.ordinals();
     for (const Ordinal agent : known.agents)
-        if (agent.value >= desired) expected.push_back(agent);
+        if (!desired.includes(agent)) expected.push_back(agent);
     std::vector<Diagnosis> all;
     for (const AgentStatus& answer : answers)
         all.emplace_back(answer.view.diagnosis).self = answer.self.ordinal;
@@ -154,7 +153,7 @@ bool any_says(const Answers& answers, Phase phase) {
 bool is_steady(const Known& known, const ClusterStatus& status, const ClusterView& view,
                const Answers& answers) {
     const std::uint32_t desired = status.desired.value_or(0);
-    const auto is_surplus = [&](Ordinal agent) { return agent.value >= desired; };
+    const auto is_surplus = [&](Ordinal agent) { return !desired_of(status).includes(agent); };
     const auto is_busy = [](const AgentStatus& one) {
         return one.view.repair != ChangePhase::idle;
     };
@@ -207,7 +206,7 @@ void add_operation(ClusterStatus& status, const Known& known, const Answers& ans
     if (!known.record || known.record->revision <= status.operation_revision) return;
     Facts facts;
     facts.record = known.record;
-    facts.desired.emplace().replicas = known.desired.value_or(0);
+    facts.desired = desired_of(status);
     status.operation = operation_report(facts);
     status.operation_revision = known.record->revision;
     // The record alone does not show which replicas serve.
@@ -225,7 +224,7 @@ ClusterStatus status_of_files(const Known& known, ClusterStatus status) {
     status.phase = phase_of_operation(status).value_or(known.desired == 0U ? Phase::paused
                                                        : known.record      ? Phase::degraded
                                                                            : Phase::forming);
-    status.problems = findings_from(known, known.desired.value_or(0), {}, false);
+    status.problems = findings_from(known, desired_of(status), {}, false);
     return status;
 }
 
@@ -267,6 +266,11 @@ void name_backup(ClusterStatus& status) {
 
 }  // namespace
 
+Desired desired_of(const ClusterStatus& status) {
+    const auto gaps = static_cast<std::uint32_t>(std::popcount(status.vacant));
+    return {.replicas = status.desired.value_or(0) + gaps, .vacant = status.vacant};
+}
+
 std::vector<NextStep*> next_steps_in(ClusterStatus& status) {
     std::vector<NextStep*> steps;
     if (status.parked) steps.push_back(&status.parked->next_step);
@@ -287,7 +291,8 @@ std::optional<Ordinal> lease_holder_in(const Answers& answers) {
 }
 
 ClusterStatus merge(const Known& known, const Answers& answers) {
-    ClusterStatus status{.desired = known.desired, .authority = known.authority};
+    ClusterStatus status{
+        .desired = known.desired, .authority = known.authority, .vacant = known.vacant};
     add_operation(status, known, answers);
     if (answers.empty()) return status_of_files(known, std::move(status));
     const ClusterView& view = best_view(answers);
@@ -307,7 +312,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     const auto has_lost_quorum = [](const AgentStatus& one) { return one.view.quorum_lost; };
     status.quorum_lost = !serving && !is_restoring && std::ranges::any_of(answers, has_lost_quorum);
     status.parked = first_parked(answers, serving || is_restoring);
-    status.problems = findings_from(known, status.desired.value_or(0), answers, serving);
+    status.problems = findings_from(known, desired_of(status), answers, serving);
     if (is_restoring) std::erase_if(status.problems, is_outage);
     reconsider_rebuild(status.parked, status.problems);
     add_blocked_writes(status.problems, status.members);

@@ -35,8 +35,12 @@ struct ClusterStatus {
     std::optional<Ordinal> backup_replica = {};  // whose agent runs the backup
     std::string backup_step = {};                // how to turn it on, while there is none
 
-    Prompt prompt = {};  // where the reader of this status types commands
+    Prompt prompt = {};        // where the reader of this status types commands
+    std::uint32_t vacant = 0;  // as Desired::vacant
 };
+
+// None if their number is unknown.
+Desired desired_of(const ClusterStatus& status);
 
 // ClusterStatus::backup_step in Kubernetes.
 inline constexpr const char* backup_step_in_pods =
@@ -48,6 +52,7 @@ struct Known {
     std::optional<Ordinal> authority = {};
     std::optional<ClusterRecord> record = {};
     std::vector<Ordinal> agents = {};  // replicas whose agent has a pid file
+    std::uint32_t vacant = 0;          // as Desired::vacant
 };
 
 // The replica that holds the lease, from the agents' answers, for when the lease cannot be read. An

@@ -7,7 +7,7 @@
 
 #include "adapters/base/wording.hpp"
 #include "adapters/config/quota.hpp"
-#include "adapters/machine/layout.hpp"
+#include "adapters/machine/home.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -38,6 +38,7 @@ ShellWords etcdctl_at(const Prompt& prompt, const ShellWords& words) {
 }
 
 ShellWords scale_at(const Prompt& prompt, std::uint32_t replicas) {
+    if (prompt.is_on_server) return verb_at(prompt, {"server", "remove", "--cancel"});
     if (!is_kubectl(prompt)) return verb_at(prompt, {"scale", std::to_string(replicas)});
     return ShellWords{"kubectl", "scale", "statefulset", prompt.statefulset} + prompt.flags +
            ShellWords{"--replicas", std::to_string(replicas)};
@@ -54,7 +55,7 @@ ShellWords set_quota_at(const Prompt& prompt, Bytes quota) {
 // In Kubernetes the pods cannot be begun again by a command, so the plugin plans a restore.
 ShellWords restore_at(const Prompt& prompt, const StepAction& action) {
     const ShellWords source = action.arguments.empty() ? ShellWords{"STORE"} : action.arguments;
-    if (action.kind == ActionKind::plan_restore || is_kubectl(prompt))
+    if (action.kind == ActionKind::plan_restore || is_kubectl(prompt) || prompt.is_on_server)
         return verb_at(prompt, ShellWords{"restore", "plan"} + source);
     return verb_at(prompt, {"down"}) + ShellWords{"&&"} + verb_at(prompt, {"up", "--detach"}) +
            ShellWords{"--from"} + source;
@@ -70,7 +71,8 @@ ShellWords replica_flag(const StepAction& action) {
 Prompt prompt_on_machine(const std::filesystem::path& dir) {
     if (dir.empty()) return {};
     return {.flags = {"--dir", as_word(dir)},
-            .client_env = as_word(machine::Layout(dir).client_env())};
+            .client_env = as_word(machine::Layout(dir).client_env()),
+            .is_on_server = is_server(machine::Layout(dir))};
 }
 
 Prompt prompt_of_kubectl(const std::string& statefulset, const std::string& flags) {

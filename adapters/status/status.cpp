@@ -136,6 +136,7 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .problems = extras.problems,
         .denies_agent = std::ranges::any_of(extras.problems, &Finding::serves_clients),
         .disk_stalls = extras.disk_stalls,
+        .sync_time = extras.sync_time,
         .stop_waits_for = deferred_stop_waits_for(facts),
         .refusal = state.request.refusal,
         .set_aside = set_aside_report(extras.former_data)};
@@ -171,7 +172,7 @@ Phase cluster_phase(const State& state, const StatusExtras& extras) {
     if (parked(state)) return Phase::parked;
     if (const Operation* operation = running_operation(facts))
         return is_restore(*operation) ? Phase::restoring : Phase::restarting;
-    if (facts.desired && facts.desired->replicas == 0) return Phase::paused;
+    if (facts.desired && facts.desired->is_paused()) return Phase::paused;
     if (joins_after_restore(facts, extras)) return Phase::joining;
     if (!facts.record || facts.record->stage != RecordStage::formed) return Phase::forming;
     if (facts.record->rebuild) return Phase::rebuilding;
@@ -183,9 +184,8 @@ Phase cluster_phase(const State& state, const StatusExtras& extras) {
             return Phase::steady;
         case ClusterPhase::growing:
             // To the core, adding a member is growth even when it replaces a lost one.
-            return facts.desired && extras.size_reached == facts.desired->replicas
-                       ? Phase::repairing
-                       : Phase::growing;
+            return facts.desired && extras.size_reached == facts.desired->size() ? Phase::repairing
+                                                                                 : Phase::growing;
         case ClusterPhase::shrinking:
             return Phase::shrinking;
         case ClusterPhase::repairing:
@@ -228,7 +228,7 @@ ClusterView view_of(const State& state, const StatusExtras& extras) {
         view.home = record->home;
         view.record_revision = record->revision;
     }
-    if (facts.desired) view.desired = facts.desired->replicas;
+    if (facts.desired) view.desired = facts.desired->size();
     if (const auto& last = extras.last_decision)
         view.last_decision = {facts.settings.self, last->seq, last->at, last->rules, last->reason};
     if (const MemberList* list = list_of(facts)) add_member_list(view, facts, *list);

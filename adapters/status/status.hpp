@@ -27,9 +27,10 @@ struct StatusExtras {
     FormerData former_data = {};
     BackupReport backup = {};
     std::vector<Finding> problems = {};
-    bool is_stuck = false;     // the agent; the state is that of its last step
-    bool disk_stalls = false;  // a write to etcd's disk has not ended in time
-    Bytes quota = {};          // quota_in_force
+    std::optional<Span> sync_time = {};  // Health::sync_time
+    bool is_stuck = false;               // the agent; the state is that of its last step
+    bool disk_stalls = false;            // a write to etcd's disk has not ended in time
+    Bytes quota = {};                    // quota_in_force
     std::optional<std::uint32_t> size_reached = {};  // the desired size last reached in this epoch
 };
 

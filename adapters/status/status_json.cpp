@@ -180,6 +180,7 @@ struct JsonFields<AgentReport> {
         field("problems", x.problems);
         field("denies_agent", x.denies_agent);
         field("disk_stalls", x.disk_stalls);
+        field("sync_time_us", x.sync_time);
         field("stop_waits_for", x.stop_waits_for);
         field("refusal", x.refusal);
         field("set_aside", x.set_aside);

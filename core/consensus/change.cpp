@@ -1,5 +1,7 @@
 #include "core/consensus/change.hpp"
 
+#include "core/consensus/roster.hpp"
+
 namespace quorate::consensus {
 namespace {
 
@@ -42,6 +44,25 @@ struct Apply {
     std::optional<Refused> operator()(const TakeOver&) const {
         return Refused{Refusal::precondition, "a majority of the agents answers"};
     }
+    std::optional<Refused> operator()(const AdmitServer& server) const {
+        return admit(server, state);
+    }
+    std::optional<Refused> operator()(const RemoveServer& server) const {
+        return remove(server, state);
+    }
+    std::optional<Refused> operator()(const CancelRemovals&) const {
+        for (const auto& [replica, server] : state.servers)
+            state.desired = with_replica(state.desired, replica);
+        return std::nullopt;
+    }
+    std::optional<Refused> operator()(const WriteFiles& write) const {
+        if (state.files == write.files) return std::nullopt;
+        if (write.expected != state.files_revision)
+            return Refused{Refusal::conflict, "another server has changed the shared files"};
+        state.files = write.files;
+        ++state.files_revision;
+        return std::nullopt;
+    }
 
   private:
     bool holds(Fence fence) const {
@@ -52,7 +73,9 @@ struct Apply {
 }  // namespace
 
 std::optional<Refused> apply(const Change& change, const Asker& asker, SharedState& state) {
-    return std::visit(Apply{asker, state}, change);
+    auto refusal = std::visit(Apply{asker, state}, change);
+    if (!refusal) unlist_departed(state);
+    return refusal;
 }
 
 }  // namespace quorate::consensus

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -27,8 +28,26 @@ struct TakeOver {
     std::vector<Ordinal> lost;  // sorted
 };
 
-using Change =
-    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired, TakeOver>;
+// Lists a server and makes its replica desired (roster.hpp).
+struct AdmitServer {
+    std::string name;
+    ServerId id;
+    ServerId replaces;  // the listed server of the same name, which is lost; 0: none
+};
+// Its replica is no longer desired. It stays listed until its member is removed.
+struct RemoveServer {
+    ServerId id;
+};
+// Every listed server is desired again.
+struct CancelRemovals {};
+// Compare-and-swap on SharedState::files_revision.
+struct WriteFiles {
+    std::uint64_t expected = 0;
+    SharedFiles files;
+};
+
+using Change = std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
+                            TakeOver, AdmitServer, RemoveServer, CancelRemovals, WriteFiles>;
 
 struct Asker {
     Ordinal replica;

@@ -15,8 +15,6 @@ constexpr Span phase_limit = seconds(2);
 constexpr Span next_acceptors_wait = milliseconds(600);
 // Longer than poll_period, and shorter than phase_limit.
 constexpr Span listening_time = milliseconds(1'500);
-// Two polls in a row may be lost.
-constexpr Span silent_after = milliseconds(3'500);
 constexpr Span upkeep_period = seconds(2);
 // The pause after a round was overtaken is random. Its limit doubles from the first to the second.
 constexpr Span backoff_min = milliseconds(40);
@@ -69,20 +67,34 @@ Ready Participant::wake(Instant now) {
 Ready Participant::receive(Ordinal from, const Message& message, Instant now) {
     now_ = now;
     if (const auto* prepare = std::get_if<Prepare>(&message)) {
-        ready_.must_sync |= promise(acceptor_, prepare->ballot);
+        if (promise(acceptor_, prepare->ballot)) join_round_of_another();
         answer(from);
     } else if (const auto* offer = std::get_if<Accept>(&message)) {
-        ready_.must_sync |= accept(acceptor_, offer->proposal);
+        if (accept(acceptor_, offer->proposal)) join_round_of_another();
         accepted_at_ = now_;
         answer(from);
     } else if (const auto* reply = std::get_if<Answer>(&message)) {
         count(reply->acceptor);
     } else if (const auto* chosen = std::get_if<Chosen>(&message)) {
         learn(chosen->proposal);
+        if (acceptor_.promised <= chosen->proposal.rank.ballot) other_round_until_ = now_;
     } else {
         take_poll(from, std::get<Poll>(message));
     }
     return advance();
+}
+
+void Participant::join_round_of_another() {
+    ready_.must_sync = true;
+    other_round_until_ = now_ + phase_limit;
+}
+
+// On slow disks a round takes longer than any back-off, and agents would overtake each other for
+// ever. The limit is for an agent whose rounds all fail.
+bool Participant::yields_to_another() {
+    if (now_ >= other_round_until_) return false;
+    if (!yields_until_) yields_until_ = now_ + phase_limit * 2;
+    return now_ < *yields_until_;
 }
 
 void Participant::answer(Ordinal to) { ready_.messages.push_back({to, Answer{acceptor_}}); }
@@ -180,6 +192,7 @@ bool Participant::step() {
             give_up(no_quorum);
             return true;
         }
+        if (yields_to_another()) return false;
         begin_round();
     }
     count(acceptor_);
@@ -188,7 +201,9 @@ bool Participant::step() {
 }
 
 void Participant::begin_round() {
-    highest_round_ = std::max(highest_round_, acceptor_.promised.round) + 1;
+    yields_until_.reset();
+    // Of agents that begin together, the one wins that has lost most often.
+    highest_round_ = std::max(highest_round_, acceptor_.promised.round) + 1 + attempts_;
     round_ = Round{Ballot{highest_round_, entropy_}, now_, now_ + phase_limit};
     ready_.must_sync |= promise(acceptor_, round_->ballot);
     ready_.messages.push_back({std::nullopt, Prepare{round_->ballot}});
@@ -332,6 +347,7 @@ void Participant::end_request(std::variant<Done, Refused, Unknown> outcome) {
         ready_.ended.push_back({id, std::move(outcome)});
     requests_.erase(requests_.begin());
     round_.reset();
+    yields_until_.reset();
     is_proposed_ = false;
     attempts_ = 0;
 }
@@ -344,6 +360,7 @@ Instant Participant::next_wake() const {
     for (const Request& request : requests_)
         consider(request.deadline);
     consider(begin_at_);
+    if (yields_until_) consider(std::min(*yields_until_, other_round_until_));
     if (!round_) return next;
     consider(round_->ends_at);
     consider(round_->began_at + next_acceptors_wait);

@@ -18,6 +18,9 @@
 
 namespace quorate::consensus {
 
+// An agent that was not heard for so long is silent. Two polls in a row may be lost.
+inline constexpr Span silent_after = milliseconds(3'500);
+
 struct Prepare {
     Ballot ballot;
 };
@@ -75,6 +78,7 @@ class Participant {
     // The newest state that is known to be chosen. nullptr until a round has succeeded in this
     // life: the volume may have been rolled back, and the record on it would not show that.
     const SharedState* state() const { return is_confirmed_ ? &known_->state : nullptr; }
+    const Proposal& chosen() const { return *known_; }  // that of state(), which must not be null
     // No other agent can have acquired the lease until `until`.
     bool holds_lease(Fence fence, Instant until) const;
     // The replicas whose acceptors are silent, if the others are no quorum; otherwise empty.
@@ -105,6 +109,8 @@ class Participant {
         Instant at;
     };
 
+    void join_round_of_another();
+    bool yields_to_another();
     void answer(Ordinal to);
     void take_poll(Ordinal from, const Poll& theirs);
     Poll own_poll(bool is_reply) const;
@@ -148,7 +154,9 @@ class Participant {
     std::optional<Round> round_;
     std::uint64_t highest_round_ = 0;  // in any answer
 
-    Instant begin_at_;  // no round begins before this
+    Instant begin_at_;                     // no round begins before this
+    Instant other_round_until_;            // a round of another agent is under way
+    std::optional<Instant> yields_until_;  // the first request waits for that, but no longer
     Instant upkeep_at_;
     Instant poll_at_;
     Instant wake_at_;

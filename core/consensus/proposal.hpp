@@ -1,15 +1,17 @@
-// What agents agree on where no host keeps it for them: the desired replicas, the cluster record
-// and the lease. Together these are one value, and each write proposes the whole of it
-// (docs/development/decisions/record-without-a-host.md).
+// What agents agree on where no host keeps it for them: the desired replicas, the cluster record,
+// the lease, the list of servers and a few files. Together these are one value, and each write
+// proposes the whole of it (docs/development/decisions/record-without-a-host.md).
 #pragma once
 
 #include <compare>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/base/small_map.hpp"
 #include "core/model/policy.hpp"
 #include "core/model/record.hpp"
 
@@ -25,10 +27,33 @@ struct StoredLease {
     bool operator==(const StoredLease&) const = default;
 };
 
+// Random, and drawn when a machine asks to join.
+using ServerId = Strong<struct ServerIdTag, std::uint64_t>;
+
+struct ListedServer {
+    std::string name;  // for people
+    ServerId id;
+    std::uint64_t admission = 0;  // SharedState::admissions just after it has joined
+    bool operator==(const ListedServer&) const = default;
+};
+
+// Settings, the CA, the token and the like. The core does not read them.
+struct SharedFile {
+    std::string name;
+    std::string text;
+    bool operator==(const SharedFile&) const = default;
+};
+using SharedFiles = std::vector<SharedFile>;  // sorted by name
+
 struct SharedState {
     Desired desired;
     std::optional<ClusterRecord> record;
     StoredLease lease;
+    // The desired ones, and those that were removed and still have a member.
+    SmallMap<Ordinal, ListedServer> servers;
+    std::uint64_t admissions = 0;  // how many servers have ever joined
+    SharedFiles files;
+    std::uint64_t files_revision = 0;  // one more for each change of them
     bool operator==(const SharedState&) const = default;
 };
 

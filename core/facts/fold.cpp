@@ -73,6 +73,8 @@ void fold_probe(State& state, const ReplicaProbed& seen) {
     // A replica that could not be asked may have served all the while, so its silence begins now.
     const bool was_asked = !probe.status.unresolved;
     if (!is_healthy && (was_healthy || first || !was_asked)) probe.quiet_since = state.now;
+    // A voter that has kept its vote while it was away needs time to serve again.
+    if (probe.status.machine_is_away && !seen.status.machine_is_away) probe.quiet_since = state.now;
     probe.status = seen.status;
     probe.at = state.now;
     note_commit(state.facts, seen.status);
@@ -256,7 +258,7 @@ struct Fold {
         state.facts.desired = seen.desired;
         state.facts.desired_unread = false;
         state.facts.desired->replicas =
-            std::min(seen.desired.size(), state.facts.settings.addressable());
+            std::min(seen.desired.replicas, state.facts.settings.addressable());
     }
     void operator()(const RecordSeen& seen) const { fold_record(state, seen); }
     void operator()(const ReplicaProbed& seen) const { fold_probe(state, seen); }

@@ -102,6 +102,7 @@ bool was_silent_too_long(const View& view) {
     return view.state.now >= since + limit;
 }
 
+bool is_awaited(const View& view) { return keeps_its_vote(view.state, view.member); }
 bool agent_slept_since(const View& view) { return view.state.facts.slept_at > view.member.since; }
 
 void note_time(const View& view, Turn<MemberState>& turn) { turn.next.since = view.state.now; }
@@ -139,6 +140,7 @@ constexpr Rule<MemberState, View> rules[] = {
     {M15,  suspect,  serves_as_voter,     note_time, voting,   "the member is serving again"},
     {M16,  suspect,  answers_as_learner,  note_time, learning, "the learner answers again"},
     {wait, suspect,  cannot_be_judged},
+    {wait, suspect,  is_awaited},
     {M17,  suspect,  was_silent_too_long, note_time, failed,   "the member did not resume serving within the time limit"},
 
     {wait, failed,   is_lost},

@@ -153,7 +153,7 @@ bool removal_is_obsolete(const State& state) {
     const bool is_to_stay =
         std::any_of(view->members.begin(), view->members.end(), [&](const PlannedMember& planned) {
             return planned.id == member->id && planned.health != MemberHealth::failed &&
-                   planned.ordinal && planned.ordinal->value < view->desired;
+                   planned.ordinal && view->desired.includes(*planned.ordinal);
         });
     return is_to_stay || !quorum_stays_without(member->id, *view);
 }

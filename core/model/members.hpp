@@ -30,8 +30,9 @@ struct MemberList {
 
 // The result of one probe of a replica's client port.
 struct MemberStatus {
-    bool answers = false;  // it answered Status; if not, only `unresolved` can be set below
-    bool serves = false;   // a linearizable read through this member succeeded in this probe
+    // It answered Status. If not, only `unresolved` and `machine_is_away` can be set below.
+    bool answers = false;
+    bool serves = false;  // a linearizable read through this member succeeded in this probe
     MemberId member_id;
     ClusterId cluster_id;
     MemberId leader;  // 0: none known
@@ -50,6 +51,9 @@ struct MemberStatus {
     // silence.
     bool unresolved = false;
     bool refuses_agents = false;  // its authentication is on, and the agents may do nothing
+    // The replica is a server, and all of it is off or out of reach. Unlike a pod it is not made
+    // anew, but may return with its data.
+    bool machine_is_away = false;
     bool operator==(const MemberStatus&) const = default;
 };
 

@@ -1,6 +1,7 @@
 // All settings, with their defaults. Times that only tests shorten are here too.
 #pragma once
 
+#include <bit>
 #include <string>
 #include <vector>
 
@@ -77,22 +78,29 @@ inline Bytes quota_of(const Settings& settings) {
 // StatefulSet's podManagementPolicy.
 enum class PodManagement { ordered, parallel };
 
-// The replicas that should exist. Rules ask for members of this set; only these functions know that
-// it is the first `replicas` ordinals.
+// The replicas that should exist: the first `replicas` ordinals, without the vacant ones. Rules ask
+// for members of this set, and do not read these numbers.
 struct Desired {
     std::uint32_t replicas = 0;
     PodManagement policy = PodManagement::parallel;
+    // One bit for each ordinal. Only a server can leave from the middle; a StatefulSet has no gaps.
+    std::uint32_t vacant = 0;
     bool operator==(const Desired&) const = default;
 
-    std::uint32_t size() const { return replicas; }
+    std::uint32_t size() const {
+        return replicas - static_cast<std::uint32_t>(std::popcount(vacant));
+    }
     bool is_paused() const { return replicas == 0; }
-    bool includes(Ordinal replica) const { return replica.value < replicas; }
+    bool includes(Ordinal replica) const {
+        return replica.value < replicas && (replica.value >= 32 || !(vacant >> replica.value & 1));
+    }
     // The replica is to leave the cluster. A pause removes no replica.
     bool removes(Ordinal replica) const { return !is_paused() && !includes(replica); }
     std::vector<Ordinal> ordinals() const {
-        std::vector<Ordinal> all(replicas);
-        for (std::uint32_t i = 0; i < replicas; ++i)
-            all[i] = Ordinal{i};
+        std::vector<Ordinal> all;
+        all.reserve(replicas);
+        for (Ordinal replica{0}; replica.value < replicas; ++replica.value)
+            if (includes(replica)) all.push_back(replica);
         return all;
     }
     // Replicas that are created in order cannot wait for each other, so the first founds alone.

@@ -221,7 +221,7 @@ std::optional<PlanView> plan_view(const State& state) {
     if (!list_is_evidence(state) || !facts.desired || facts.desired->is_paused())
         return std::nullopt;
     PlanView view;
-    view.desired = facts.desired->size();
+    view.desired = *facts.desired;
     view.version = oldest_answering(facts);
     for (const ListedMember& member : facts.list->members)
         view.members.push_back(planned(state, member));
@@ -249,6 +249,25 @@ bool work_is_visible(const State& state) {
     for (const auto& [id, member] : state.members)
         if (member.phase == MemberPhase::failed && !content_is_undecided(facts)) return true;
     return doubt_is_work(state) || space_is_work(state);
+}
+
+bool keeps_its_vote(const State& state, const MemberState& member) {
+    const Facts& facts = state.facts;
+    const MemberList* list = newest_list(facts);
+    const ProbeFact* probe = facts.probes.find(member.ordinal);
+    if (list == nullptr || !facts.record || !facts.desired || probe == nullptr) return false;
+    if (!probe->status.machine_is_away || !facts.desired->includes(member.ordinal)) return false;
+    for (const auto& [ordinal, entry] : facts.record->replicas)
+        if (asks(entry) && facts.desired->includes(ordinal)) return false;
+    std::size_t voters = 0;
+    std::size_t serving = 0;
+    for (const ListedMember& listed : list->members) {
+        if (listed.learner && ordinal_of(facts, listed) == member.ordinal) return false;
+        const MemberState* known = state.members.find(listed.id);
+        if (!listed.learner) ++voters;
+        if (known != nullptr && known->phase == MemberPhase::voting) ++serving;
+    }
+    return quorum(voters) <= quorum(serving);
 }
 
 Span silence_limit(const Facts& facts, Ordinal ordinal) {

@@ -42,6 +42,11 @@ bool work_is_visible(const State& state);
 // serve.
 Span silence_limit(const Facts& facts, Ordinal ordinal);
 
+// The voter's machine is off, and without it the cluster would survive no more failures than with
+// it. So it stays a voter, and its return can restore a quorum. It goes when another replica asks
+// to join, since most releases of etcd add no member beside a silent one.
+bool keeps_its_vote(const State& state, const MemberState& member);
+
 // No member has served for longer than the limit, and the cluster was formed or can no longer form.
 bool quorum_is_lost(const State& state);
 

@@ -24,7 +24,7 @@ std::size_t serving_without(const PlanView& view, MemberId id) {
 }
 
 bool surplus(const PlanView& view, const PlannedMember& member) {
-    return member.ordinal && member.ordinal->value >= view.desired;
+    return member.ordinal && !view.desired.includes(*member.ordinal);
 }
 
 Plan waiting(RuleId why) { return Plan{PlanKind::wait, why, {}, {}, false, {}}; }
@@ -87,7 +87,7 @@ bool removable_surplus(const PlanView& view, const PlannedMember& member) {
 
 std::optional<Plan> grow(const PlanView& view) {
     for (const Ordinal ordinal : view.asking) {
-        if (ordinal.value >= view.desired) continue;
+        if (!view.desired.includes(ordinal)) continue;
         const bool listed = std::any_of(view.members.begin(), view.members.end(),
                                         [&](const auto& m) { return m.ordinal == ordinal; });
         if (listed) continue;
@@ -99,7 +99,7 @@ std::optional<Plan> grow(const PlanView& view) {
 }
 
 bool as_desired(const PlanView& view) {
-    return view.members.size() == view.desired &&
+    return view.members.size() == view.desired.size() &&
            std::all_of(view.members.begin(), view.members.end(), serving_voter);
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/ids.hpp"
+#include "core/model/policy.hpp"
 #include "core/model/rules.hpp"
 
 namespace quorate {
@@ -31,7 +32,7 @@ struct PlannedMember {
 };
 
 struct PlanView {
-    std::uint32_t desired = 0;           // > 0
+    Desired desired;                     // not paused
     Version version;                     // the oldest among those that answer
     std::vector<PlannedMember> members;  // by id
     std::vector<Ordinal> asking;         // replicas that wait for admission, ascending

@@ -6,6 +6,7 @@
 
 #include "core/wire/codec.hpp"
 #include "core/wire/command.hpp"
+#include "core/wire/consensus.hpp"
 #include "core/wire/decision.hpp"
 #include "core/wire/event.hpp"
 #include "core/wire/peer.hpp"
@@ -90,6 +91,20 @@ std::optional<PeerReport> decode_report(std::string_view bytes) {
     PeerReport report;
     if (read_as(bytes, report)) return std::nullopt;
     return report;
+}
+
+std::string encode(const consensus::Packet& packet) { return encode_as(packet); }
+
+std::optional<consensus::Packet> decode_packet(std::string_view bytes) {
+    consensus::Packet packet;
+    if (!read_all(bytes, packet)) return std::nullopt;
+    return packet;
+}
+
+std::string encode(const consensus::Acceptor& acceptor) { return encode_as(acceptor); }
+
+std::variant<consensus::Acceptor, WireError> decode_acceptor(std::string_view bytes) {
+    return decode_as<consensus::Acceptor>(bytes, "acceptor");
 }
 
 }  // namespace quorate::wire

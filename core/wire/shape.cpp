@@ -13,6 +13,7 @@
 #include "core/base/check.hpp"
 #include "core/base/names.hpp"
 #include "core/base/small_map.hpp"
+#include "core/consensus/protocol.hpp"
 #include "core/model/decision.hpp"
 #include "core/model/state.hpp"
 #include "core/wire/entry.hpp"
@@ -138,6 +139,12 @@ void describe(Fields<Policy>& fields) {
         .once_born(&Policy::record_copies, 0);
 }
 void describe(Fields<JournalEntry>& fields) { fields.random(&JournalEntry::digest); }
+void describe(Fields<consensus::ChangeRequest>& fields) {
+    fields.from(1, &consensus::ChangeRequest::within);
+}
+void describe(Fields<consensus::ChangeReply>& fields) {
+    fields.from(1, &consensus::ChangeReply::state);
+}
 void describe(Fields<PeerReport>& fields) {
     fields.random(&PeerReport::boot).from(8, &PeerReport::content);
 }
@@ -196,10 +203,13 @@ void number(Shape& message) {
     }
     std::sort(message.wire.begin(), message.wire.end(),
               [](const Field& a, const Field& b) { return a.number < b.number; });
+    std::uint32_t first_free = 1;
     for (Field& field : message.wire) {
+        QUORATE_REQUIRE(field.number >= first_free);  // a variant has a number for each alternative
         if (field.fresh != 0) message.is_born_zero = false;
         if (field.shape->kind == Kind::variant)
             field.numbers = static_cast<std::uint32_t>(field.shape->fields.size());
+        first_free = field.number + field.numbers;
         if (field.shape->coding != Coding::enumerated) continue;
         field.enum_bit = message.enums + 1;  // the lowest free bit
         message.enums |= field.enum_bit;
@@ -413,5 +423,7 @@ template const Shape& shape_of<State>();
 template const Shape& shape_of<ClusterRecord>();
 template const Shape& shape_of<PeerReport>();
 template const Shape& shape_of<JournalEntry>();
+template const Shape& shape_of<consensus::Packet>();
+template const Shape& shape_of<consensus::Acceptor>();
 
 }  // namespace quorate::wire

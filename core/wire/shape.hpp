@@ -74,7 +74,7 @@ struct Shape {
 };
 
 // For the types that are encoded by themselves: Event, Command, Decision, State, ClusterRecord,
-// PeerReport and JournalEntry.
+// PeerReport, JournalEntry, and consensus::Packet and Acceptor.
 template <class T>
 const Shape& shape_of();
 

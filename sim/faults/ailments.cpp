@@ -131,10 +131,10 @@ std::string Episodes::still_suffers(std::uint8_t o) const {
 }
 
 bool Episodes::wipe_most(std::uint8_t first) {
-    const std::uint32_t replicas = world_.store.desired.replicas;
-    if (replicas == 0) return false;
-    for (std::uint32_t i = 0; i < quorum(replicas); ++i)
-        world_.wipe(static_cast<std::uint8_t>((first + i) % replicas));
+    const std::vector<Ordinal> replicas = world_.store.desired.ordinals();
+    if (replicas.empty()) return false;
+    for (std::uint32_t i = 0; i < quorum(replicas.size()); ++i)
+        world_.wipe(static_cast<std::uint8_t>(replicas[(first + i) % replicas.size()].value));
     return true;
 }
 

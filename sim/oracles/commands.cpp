@@ -134,7 +134,7 @@ void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     const bool approved =
         std::find(approved_.begin(), approved_.end(),
                   Approval{now->epoch, order.survivor, order.position}) != approved_.end();
-    if (is_next && !approved && world_.store.desired.replicas != 1 && !scaled_lately())
+    if (is_next && !approved && world_.store.desired.size() != 1 && !scaled_lately())
         report("S7", "no person approved the rebuild from " + name(order.survivor));
 }
 
@@ -255,8 +255,13 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
                           name_of(command.body));
 }
 
+bool Oracles::has_other_desired() const {
+    const Desired& desired = world_.store.desired;
+    return desired_seen_.replicas != desired.replicas || desired_seen_.vacant != desired.vacant;
+}
+
 bool Oracles::scaled_lately() const {
-    return desired_seen_ != world_.store.desired.replicas ||
+    return has_other_desired() ||
            scaled_at_ + world_.config.policy.authority_ttl + unknowable > world_.kernel.now;
 }
 
@@ -278,7 +283,7 @@ void Oracles::check_evidence_of_loss(std::uint8_t agent, const View& target) {
     bool accused = false;
     for (std::uint8_t member = 0; member < Network::size; ++member)
         accused |= !world_.cluster.process(member).accused.empty();
-    if (o >= world_.store.desired.replicas || !whole || doubted || accused) return;
+    if (!world_.desires(o) || !whole || doubted || accused) return;
     // An agent that could not read the record decided by an older one, until the next answer.
     if (store_cut_at_[agent] + world_.config.policy.unresponsive_after > world_.kernel.now) return;
     // The agent may take the member for silent if it had no connection, or if the member served

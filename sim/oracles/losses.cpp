@@ -195,7 +195,7 @@ void Oracles::forgive_all_but(const EtcdData& data) {
 // lease that its holder did not release, and to remove the member [etcd: 5 s of health first]. This
 // is asked when the faults end. A core that then sleeps through a minute of grace is not excused.
 bool Oracles::in_reach(std::uint8_t voter) const {
-    if (voter < world_.store.desired.replicas) return true;
+    if (world_.desires(voter)) return true;
     const Agent& agent = *world_.agents[voter];
     if (!agent.alive()) return false;
     // Only a new pod would get the right etcd, and none is made for this replica.
@@ -228,8 +228,10 @@ bool Oracles::content_decidable() const {
         const EtcdData* data = world_.cluster.data(voter);
         if (data != nullptr && data->changed == 0) ++right;
     }
-    const bool alone = last_voters_.size() == 1 && last_voters_.front() == 0;
-    if (!alone || world_.store.desired.replicas > 1) return right >= quorum(last_voters_.size());
+    const bool alone = last_voters_.size() == 1 &&
+                       (world_.store.desired.is_paused() ? last_voters_.front() == 0
+                                                         : world_.desires(last_voters_.front()));
+    if (!alone || world_.store.desired.size() > 1) return right >= quorum(last_voters_.size());
     return world_.cluster.process(last_voters_.front()).accused.empty();
 }
 

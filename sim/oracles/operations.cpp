@@ -34,7 +34,7 @@ void OperationChecks::stopping(std::uint8_t o) {
     const bool is_needed =
         world_.cluster.serves(o) && is_valid && since != Instant{} && since + unknowable < now;
     const bool could_wait =
-        facts.desired->replicas >= 3 && o < facts.desired->replicas && facts.record;
+        facts.desired->size() >= 3 && facts.desired->includes(Ordinal{o}) && facts.record;
     // A replica that was scaled down has stopped waiting, also if it is desired again by now.
     if (world_.oracles.scaled_lately()) return;
     if (repeats || !is_needed || !could_wait) return;
@@ -76,7 +76,7 @@ void OperationChecks::keeping(OperationId rollout) {
 void OperationChecks::check_restarts(const ClusterRecord& record) {
     const Operation& operation = *record.operation;
     const auto& only = std::get<Rollout>(operation.what).only;
-    if (only && only->value >= world_.store.desired.replicas) return;
+    if (only && !world_.store.desired.includes(*only)) return;
     if (world_.generations.find(operation.id)->flaw != GenerationFlaw::none)
         findings_.report("S25", "a rollout is committed although no replica can start with it");
 }

@@ -352,8 +352,8 @@ void Oracles::observed(std::uint8_t agent, const Observation& observation) {
 }
 
 void Oracles::audit() {
-    if (desired_seen_ != world_.store.desired.replicas) scaled_at_ = world_.kernel.now;
-    desired_seen_ = world_.store.desired.replicas;
+    if (has_other_desired()) scaled_at_ = world_.kernel.now;
+    desired_seen_ = world_.store.desired;
     const auto leader = world_.cluster.able_leader();
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);

@@ -82,6 +82,7 @@ class Oracles : private PartOfWorld {
     // that.
     bool is_amnesiac(std::uint8_t o) const;
     bool scaled_lately() const;
+    bool has_other_desired() const;  // than at the last audit
     bool has_lost(std::uint8_t o) const { return lost_[o]; }
     Instant served_at(std::uint8_t o) const { return served_at_[o]; }
     Instant serves_since(std::uint8_t o) const { return serves_since_[o]; }  // zero: it does not
@@ -205,7 +206,7 @@ class Oracles : private PartOfWorld {
     std::vector<Approval> approved_;
     std::map<std::uint64_t, Claim> stamped_;  // by nonce
     Revision highest_;                        // that was ever acknowledged
-    std::uint32_t desired_seen_ = 0;
+    Desired desired_seen_;
     Instant scaled_at_;
     Instant rebuilt_in_vain_at_;
     Instant removal_asked_at_;

@@ -62,9 +62,9 @@ bool Peace::all_is_well() const {
 std::size_t Peace::changes_left() const {
     const auto leader = world_.cluster.able_leader();
     if (!leader) return SIZE_MAX;
-    std::size_t changes = world_.store.desired.replicas;
+    std::size_t changes = world_.store.desired.size();
     for (const View& view : world_.cluster.process(*leader).conf) {
-        const bool wanted = view.ordinal < world_.store.desired.replicas;
+        const bool wanted = world_.desires(view.ordinal);
         if (!wanted)
             ++changes;
         else if (!view.learner)
@@ -86,7 +86,7 @@ Span Peace::bound_of(std::size_t changes) const {
 }
 
 void Peace::watch_scaling() {
-    const std::uint32_t wanted = world_.store.desired.replicas;
+    const std::uint32_t wanted = world_.store.desired.size();
     const Instant quiet_since = world_.faults.last_at();
     // Replicas with data of a cluster that no agent knew of wait for a person.
     const bool parks = world_.oracles.founded_unaware();
@@ -123,7 +123,7 @@ std::vector<Peace::Member> Peace::members() const {
 }
 
 void Peace::watch_outage() {
-    const std::uint32_t wanted = world_.store.desired.replicas;
+    const std::uint32_t wanted = world_.store.desired.size();
     const Instant quiet_since = world_.faults.last_at();
     if (!world_.network.store_is_away()) return outage_.reset();
     if (outage_ && (outage_->quiet_since != quiet_since || outage_->wanted != wanted))

@@ -93,12 +93,17 @@ void Oracles::check_floor(std::uint8_t o, const EtcdData& data) {
 }
 
 // The agent of `peer` could have reported a higher position to the agent of `o` before the start:
-// both have run and been connected since the latter began to examine its volume.
+// both have run and been connected since the latter began to examine its volume. A replica that was
+// scaled away is no part of the cluster, and is not asked.
 bool Oracles::remembers(std::uint8_t peer, std::uint8_t o, MemberId id, LogPosition last) const {
     const Agent& asking = *world_.agents[o];
     const Agent& asked = *world_.agents[peer];
     const Remembered& memory = asked.memory_of(o);
     if (memory.member_id != id || memory.position <= last) return false;
+    const auto& record = world_.store.record;
+    const bool is_listed = record && record->replicas.find(Ordinal{peer}) != nullptr &&
+                           record->replicas.find(Ordinal{peer})->member_id != MemberId{};
+    if (!world_.desires(peer) && !is_listed) return false;
     const Instant since = asking.runs_since();
     return asked.alive() && !asked.frozen() && asked.runs_since() <= since &&
            world_.network.linked(peer, o) && world_.network.linked_since(peer, o) <= since;
@@ -134,14 +139,17 @@ bool Oracles::no_agent_can_detect(std::uint8_t o, const EtcdData& data) const {
 
 // A joining member takes its member id from the list of the first peer that answers [etcd 3.5
 // GetClusterFromRemotePeers]. Its agent first saw every peer serve the list with the new member.
-// But a peer whose disk then lost the end of its log lists the removed member again.
+// But a peer whose disk then lost the end of its log lists the removed member again. And a leader
+// whose whole cluster went back unnoticed may list a voter as the learner that it once was.
 bool Oracles::misled(std::uint8_t o, const EtcdData& data) const {
     if (!data.log.empty()) return false;
     for (std::uint8_t peer = 0; peer < Network::size; ++peer) {
         const std::vector<View>& listed = world_.cluster.process(peer).conf;
-        const bool lists_it = std::any_of(listed.begin(), listed.end(),
-                                          [&](const View& view) { return view.id == data.id; });
-        if (peer != o && lost_[peer] && lists_it) return true;
+        const auto view = std::ranges::find(listed, data.id, &View::id);
+        if (peer == o || view == listed.end()) continue;
+        const bool went_back =
+            findings_.counts.unknowable > 0 && world_.cluster.able_leader() == peer;
+        if (lost_[peer] || (went_back && view->learner)) return true;
     }
     return false;
 }

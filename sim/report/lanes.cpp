@@ -166,7 +166,7 @@ Glimpse glimpse_of(const World& world, std::size_t replicas) {
     Glimpse glimpse;
     glimpse.at = world.kernel.now;
     glimpse.record = world.store.record ? world.store.record->revision.value : 0;
-    glimpse.desired = world.store.desired.replicas;
+    glimpse.desired = world.store.desired.size();
     glimpse.faults = world.faults.active_verbs();
     for (std::uint8_t o = 0; o < replicas; ++o) {
         glimpse.replicas.push_back(replica_of(world, o));

@@ -37,11 +37,10 @@ bool settles(World& world, Span bound) {
 bool approve(World& world) {
     world.run_for(seconds(30));
     for (auto survivor = world.best_survivor();
-         survivor && survivor->value >= world.store.desired.replicas;
-         survivor = world.best_survivor()) {
+         survivor && !world.store.desired.includes(*survivor); survivor = world.best_survivor()) {
         world.scale(survivor->value + 1);
         world.run_for(seconds(30));
-        if (survivor->value >= world.store.desired.replicas) return false;  // agents refused it
+        if (!world.store.desired.includes(*survivor)) return false;  // agents refused it
     }
     return world.approve_rebuild();
 }
@@ -131,8 +130,9 @@ bool bring_silent_voters_back(World& world) {
     if (!leader) return false;
     std::uint32_t needed = 0;
     for (const View& view : world.cluster.process(*leader).conf)
-        if (!view.learner) needed = std::max(needed, view.ordinal + 1U);
-    if (needed <= world.store.desired.replicas) return false;
+        if (!view.learner && !world.desires(view.ordinal))
+            needed = std::max(needed, view.ordinal + 1U);
+    if (needed == 0) return false;
     world.scale(needed);
     return true;
 }

@@ -358,6 +358,8 @@ void Agent::probe() {
             status.serves = status.refuses_agents = !world_.config.auth_hides_service();
         if (status.serves) world_.cluster.read_through(o);
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
+        if (!status.answers && o != self_ && !world_.has_host())
+            status.machine_is_away = !world_.agents[o]->alive() || !world_.network.linked(self_, o);
         all_serve &= status.serves;
         PostedStatus& posted = posted_[o];
         const bool changed =

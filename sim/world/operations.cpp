@@ -14,7 +14,7 @@ std::optional<std::uint8_t> World::agent_to_ask(std::uint8_t preferred) const {
     const std::uint32_t replicas = store.desired.replicas;
     for (std::uint32_t i = 0; i < replicas; ++i) {
         const auto o = static_cast<std::uint8_t>((preferred + i) % replicas);
-        if (agents[o]->alive() && !agents[o]->frozen()) return o;
+        if (desires(o) && agents[o]->alive() && !agents[o]->frozen()) return o;
     }
     return std::nullopt;
 }
@@ -68,7 +68,8 @@ std::string World::unfinished_operation() const {
         return name(static_cast<std::uint8_t>(store.record->turn->value)) + " still has the turn";
     const auto& operation = store.record->operation;
     if (operation && !has_ended(*operation)) return "the " + operation->title + " has not ended";
-    for (std::uint8_t o = 0; o < store.desired.replicas; ++o) {
+    for (std::uint8_t o = 0; o < size; ++o) {
+        if (!desires(o)) continue;
         if (pods[o].phase == Pod::Phase::terminating)
             return "the pod of " + name(o) + " still terminates";
         if (!operation || operation->stage == OperationStage::done) continue;

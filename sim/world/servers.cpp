@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/consensus/roster.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -102,7 +103,8 @@ void Servers::send(std::uint8_t from, std::uint8_t to, const consensus::Message&
     Streams& streams = world_.kernel.streams;
     const Network::Weather& weather = world_.network.weather;
     if (streams.chance(from, Purpose::consensus, weather.lost)) return;
-    const Span most = milliseconds(5) + weather.later + world_.cluster.medium(from).slow;
+    // The file of an acceptor is replaced with two syncs.
+    const Span most = milliseconds(5) + weather.later + world_.cluster.medium(from).slow * 2;
     for (int left = streams.chance(from, Purpose::consensus, weather.twice) ? 2 : 1; left > 0;
          --left) {
         auto letter = std::ranges::find(letters_, true, &Letter::free);
@@ -141,11 +143,17 @@ void Servers::mirror(const consensus::Proposal& chosen) {
     if (state.record && state.record != before.record) world_.oracles.recorded(*state.record);
 }
 
-// A person never removes the last server.
+// Servers have no pause, so 0 stands for the removal of one that is not the highest. A person never
+// removes the last server.
 bool Servers::scale(std::uint32_t replicas) {
     const auto agent = world_.agent_to_ask(0);
-    if (!agent || replicas == 0) return false;
-    submit(*agent, unawaited, consensus::SetDesired{{replicas, world_.store.desired.policy}},
+    const Desired& before = world_.store.desired;
+    if (!agent || (replicas == 0 && before.size() < 2)) return false;
+    Desired desired{replicas, before.policy};
+    if (replicas == 0)
+        desired = consensus::without_replica(
+            before, before.ordinals()[world_.config.seed % (before.size() - 1)]);
+    submit(*agent, unawaited, consensus::SetDesired{desired},
            world_.config.policy.command_deadline);
     return true;
 }
@@ -187,7 +195,7 @@ bool Servers::has_lost_its_quorum() const {
     const consensus::Proposal* highest = nullptr;
     for (std::uint8_t o = 0; o < world_.store.desired.replicas; ++o) {
         const auto& stored = world_.volumes[o].acceptor;
-        if (!stored || stored->name.replica != Ordinal{o}) continue;
+        if (!world_.desires(o) || !stored || stored->name.replica != Ordinal{o}) continue;
         left.push_back(stored->name);
         if (stored->accepted && (highest == nullptr || highest->rank < stored->accepted->rank))
             highest = &*stored->accepted;
@@ -197,13 +205,13 @@ bool Servers::has_lost_its_quorum() const {
 
 // L1: in the end the record survives as many failures as etcd does.
 std::string Servers::why_not_steady() const {
-    const std::uint32_t wanted = world_.store.desired.replicas;
+    const std::uint32_t wanted = world_.store.desired.size();
     const consensus::AcceptorSet& acceptors = newest_.acceptors;
     if (acceptors.size() != wanted)
         return std::to_string(acceptors.size()) + " acceptors, " + std::to_string(wanted) +
                " desired";
     for (const consensus::AcceptorName& acceptor : acceptors)
-        if (acceptor.replica.value >= wanted || !is_on_its_volume(acceptor))
+        if (!world_.store.desired.includes(acceptor.replica) || !is_on_its_volume(acceptor))
             return "an acceptor is on no desired volume";
     return {};
 }

@@ -30,8 +30,12 @@ constexpr PodActions reconcile_statefulset(const Desired& desired, const Observe
     const auto is_healthy = [](const ObservedPod& pod) {
         return pod.exists && pod.ready && !pod.terminating;
     };
+    // Only servers leave gaps.
+    const auto is_vacant = [&](std::size_t o) { return (desired.vacant >> o & 1) != 0; };
     PodActions actions{};
     for (std::size_t o = 0; o < desired.replicas; ++o) {
+        if (is_vacant(o) && pods[o].exists && !pods[o].terminating) actions[o] = PodAction::remove;
+        if (is_vacant(o)) continue;
         if (!pods[o].exists) actions[o] = PodAction::create;
         if (ordered && !is_healthy(pods[o])) return actions;
     }
@@ -41,6 +45,7 @@ constexpr PodActions reconcile_statefulset(const Desired& desired, const Observe
         if (ordered) return actions;
     }
     for (std::size_t o = desired.replicas; o-- > 0;) {
+        if (is_vacant(o)) continue;
         const bool replaces = pods[o].exists && pods[o].outdated && !pods[o].terminating;
         if (replaces) actions[o] = PodAction::remove;
         if (replaces || !is_healthy(pods[o])) break;

@@ -57,7 +57,7 @@ void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
         agents[o]->die();  // an etcd that it left running ends with the pod
         return pod_is_gone(o);
     }
-    stop_agent(o, o < store.desired.replicas && !host.no_set ? urgency : StopUrgency::now);
+    stop_agent(o, desires(o) && !host.no_set ? urgency : StopUrgency::now);
     pod.killed_at = kernel.now + config.pod_grace;
 }
 
@@ -79,7 +79,7 @@ void World::pod_is_gone(std::uint8_t o) {
     pod.outdated = false;
     // A real controller that deletes claims would delete all of them when it scales to zero, which
     // is a pause. So the chart retains them, and here a person deletes those of unwanted replicas.
-    const bool unwanted = o >= store.desired.replicas && store.desired.replicas > 0;
+    const bool unwanted = store.desired.removes(Ordinal{o});
     if (unwanted && retention_ != config.volumes) faults.felt(Fault::retention);
     if (unwanted && retention_ == Retention::on_scale_delete) claims[o].terminating = true;
     if (claims[o].terminating) finish_claim(o);
@@ -126,15 +126,15 @@ void World::reconcile() {
         if (actions[o] == PodAction::create && !pods[o].held && may_be_made(o))
             start_pod(o, Span{});
         if (actions[o] != PodAction::remove || has_yet_to_leave(o)) continue;
-        if (o < store.desired.replicas && network.store_is_away()) continue;
-        if (o < store.desired.replicas) faults.felt(Fault::rollout);
+        if (desires(o) && network.store_is_away()) continue;
+        if (desires(o)) faults.felt(Fault::rollout);
         terminate_pod(o, StopUrgency::when_spared);
     }
 }
 
 // A server is switched off only once its agent knows that it was removed.
 bool World::has_yet_to_leave(std::uint8_t o) const {
-    if (has_host() || o < store.desired.replicas || !agents[o]->alive()) return false;
+    if (has_host() || desires(o) || !agents[o]->alive()) return false;
     const auto& known = agents[o]->state().facts.desired;
     return known && known->includes(Ordinal{o});
 }
@@ -248,7 +248,9 @@ bool World::ready(std::uint8_t o) {
 
 bool World::all_others_ready(std::uint8_t o) {
     for (std::uint8_t other = 0; other < store.desired.replicas && other < size; ++other)
-        if (other != o && (pods[other].phase != Pod::Phase::running || !ready(other))) return false;
+        if (other != o && desires(other) &&
+            (pods[other].phase != Pod::Phase::running || !ready(other)))
+            return false;
     return true;
 }
 
@@ -410,10 +412,10 @@ bool World::content_differs(std::uint8_t a, std::uint8_t b) const {
 }
 
 std::string World::why_not_steady() const {
-    const std::uint32_t wanted = store.desired.replicas;
+    const std::uint32_t wanted = store.desired.size();
     for (std::uint8_t o = 0; o < size; ++o) {
         const bool runs = agents[o]->alive();
-        if (runs != (o < wanted))
+        if (runs != desires(o))
             return "replica " + std::to_string(int{o}) + (runs ? " still runs" : " does not run");
     }
     if (wanted == 0) return {};
@@ -427,7 +429,7 @@ std::string World::why_not_steady() const {
     for (const View& view : lead.conf) {
         const std::string name = "replica " + std::to_string(int{view.ordinal});
         if (view.learner) return name + " is a learner";
-        if (view.ordinal >= wanted) return name + " is still a member";
+        if (!desires(view.ordinal)) return name + " is still a member";
         if (!cluster.serves(view.ordinal)) return name + " does not serve";
         if (content_differs(*leader, view.ordinal))
             return name + " differs in content from the leader";

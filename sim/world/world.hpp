@@ -155,6 +155,7 @@ class World final : private EtcdWatcher {
     std::size_t bytes_held() const;  // on the heap, about; for checkpoints
 
     // For the parts of the world.
+    bool desires(std::uint8_t o) const { return store.desired.includes(Ordinal{o}); }
     bool has_host() const { return config.place == PlaceKind::pods; }
     bool reaches_store(std::uint8_t o) const {
         return has_host() ? network.reaches_store(o) : servers.reaches_quorum(o);

@@ -49,7 +49,7 @@ BENCHMARK(turn_with_a_command);
 
 void plan(benchmark::State& loop) {
     PlanView view;
-    view.desired = 5;
+    view.desired.replicas = 5;
     view.version = Version{3, 6, 11};
     for (std::uint32_t i = 0; i < 7; ++i) {
         PlannedMember member;

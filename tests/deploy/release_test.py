@@ -101,7 +101,6 @@ class Release(unittest.TestCase):
         run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
         libraries = self.run_cluster(self.tree / "usr/bin/quorate")
         self.assertLessEqual(set(self.tree.glob("usr/lib/quorate/lib*")), libraries)
-        self.assertTrue((self.tree / "usr/lib/systemd/system/quorate@.service").is_file())
 
     def test_the_package_depends_only_on_what_debian_12_and_13_both_have(self):
         depends = run("dpkg-deb", "--field", self.file("*.deb"), "Depends")

@@ -61,8 +61,8 @@ core_mutated = static_library('core_mutated', core_copies,
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: boost, cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS'],
   build_by_default: false)
-consensus_mutated = static_library('consensus_mutated', consensus_copies, include_directories: root,
-  override_options: together, cpp_args: ['-fno-exceptions', together_args], build_by_default: false)
+consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
+  include_directories: root, override_options: together, cpp_args: consensus_args, build_by_default: false)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,
   override_options: together, cpp_args: together_args, build_by_default: false)
 

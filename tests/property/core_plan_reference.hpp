@@ -47,11 +47,11 @@ struct Reference {
     bool voter_is_due(const PlannedMember& member) const {
         if (member.learner) return false;
         return member.health == MemberHealth::failed ||
-               (member.ordinal && member.ordinal->value >= view.desired);
+               (member.ordinal && member.ordinal->value >= view.desired.replicas);
     }
     bool learner_is_due(const PlannedMember& member) const {
         if (!member.learner) return false;
-        return !member.ordinal || member.ordinal->value >= view.desired ||
+        return !member.ordinal || member.ordinal->value >= view.desired.replicas ||
                member.health == MemberHealth::failed || member.stuck;
     }
     // Measured: 3.5.30 and 3.6.11 check the quorum after the addition, others every voter.
@@ -62,7 +62,7 @@ struct Reference {
         return modern ? 2 * live_voters() > voters() + 1 : live_voters() == voters();
     }
     bool wants_in(Ordinal ordinal) const {
-        return ordinal.value < view.desired && !listed(ordinal) &&
+        return ordinal.value < view.desired.replicas && !listed(ordinal) &&
                std::find(view.asking.begin(), view.asking.end(), ordinal) != view.asking.end();
     }
     bool any_wants_in() const {
@@ -189,7 +189,7 @@ inline bool let_time_pass(PlanView& view) {
         member.health = MemberHealth::serving;
         moved = true;
     }
-    for (std::uint32_t i = 0; i < view.desired; ++i) {
+    for (std::uint32_t i = 0; i < view.desired.replicas; ++i) {
         const bool asks =
             std::find(view.asking.begin(), view.asking.end(), Ordinal{i}) != view.asking.end();
         if (asks || Reference{view}.listed(Ordinal{i})) continue;
@@ -232,7 +232,8 @@ inline std::vector<Plan> legal_changes(const PlanView& view) {
 // The voters are exactly the desired replicas, and none of them is to be removed.
 inline bool is_reached(const PlanView& view) {
     const Reference ref{view};
-    return view.members.size() == view.desired && ref.learners() == 0 && view.expelling.empty() &&
+    return view.members.size() == view.desired.replicas && ref.learners() == 0 &&
+           view.expelling.empty() &&
            std::all_of(view.members.begin(), view.members.end(), [&](const auto& member) {
                return member.ordinal && !ref.voter_is_due(member);
            });
@@ -240,7 +241,7 @@ inline bool is_reached(const PlanView& view) {
 
 // The replicas whose machines run: they ask for admission once they are no longer members.
 inline void ask(PlanView& view, std::uint32_t up) {
-    for (std::uint32_t i = 0; i < view.desired; ++i) {
+    for (std::uint32_t i = 0; i < view.desired.replicas; ++i) {
         const bool recorded =
             std::find(view.asking.begin(), view.asking.end(), Ordinal{i}) != view.asking.end() ||
             std::find(view.expelling.begin(), view.expelling.end(), Ordinal{i}) !=

@@ -13,7 +13,7 @@
 namespace quorate {
 
 void showValue(const PlanView& view, std::ostream& out) {
-    out << "desired " << view.desired << ":";
+    out << "desired " << view.desired.replicas << ":";
     for (const PlannedMember& member : view.members) {
         out << (member.learner ? " L" : member.leader ? " *" : " V");
         if (member.ordinal)
@@ -55,7 +55,7 @@ Version version_at_a_boundary() {
 // Up to seven members with distinct ordinals, at most one learner (etcd's limit) and one leader.
 PlanView any_view(bool strays) {
     PlanView view;
-    view.desired = 1 + below(7);
+    view.desired.replicas = 1 + below(7);
     view.version = version_at_a_boundary();
     const std::uint32_t present = 1 + below((1U << 8) - 1);
     const std::uint32_t learner = below(12);
@@ -103,10 +103,10 @@ RC_GTEST_PROP(PlanLaw, EveryPlanIsSafeAndNoneIsLeftUndone, ()) {
 }
 
 bool as_desired(const PlanView& view) {
-    if (view.members.size() != view.desired) return false;
-    for (std::uint32_t i = 0; i < view.desired; ++i)
+    if (view.members.size() != view.desired.replicas) return false;
+    for (std::uint32_t i = 0; i < view.desired.replicas; ++i)
         if (!test::Reference{view}.listed(Ordinal{i})) return false;
-    return test::Reference{view}.live_voters() == view.desired;
+    return test::Reference{view}.live_voters() == view.desired.replicas;
 }
 
 // From any cluster with a quorum, one change after another leads to the desired replicas.
@@ -140,8 +140,8 @@ RC_GTEST_PROP(PlanLaw, FollowedStepByStepItEndsAtTheDesiredReplicas, ()) {
     const PlanView view = any_view(false);
     const test::Reference ref{view};
     RC_PRE(ref.has_quorum());
-    classify(ref.voters() > view.desired, "shrinks");
-    classify(ref.voters() < view.desired, "grows");
+    classify(ref.voters() > view.desired.replicas, "shrinks");
+    classify(ref.voters() < view.desired.replicas, "grows");
     classify(ref.live_voters() < ref.voters(), "a voter is away");
     classify(ref.learners() == 1, "with a learner");
     follow(view);
@@ -171,7 +171,7 @@ RC_GTEST_PROP(PlanLaw, ReachesWhatAnyLegalSequenceReaches, ()) {
     // Silence ends: the member answers again, or counts as failed.
     for (PlannedMember& member : view.members)
         if (member.health == MemberHealth::quiet) member.health = MemberHealth::failed;
-    view.desired = std::min(view.desired, 5U);
+    view.desired.replicas = std::min(view.desired.replicas, 5U);
     RC_PRE(test::Reference{view}.has_quorum());
     const std::uint32_t up = below(1U << 5);
     const bool possible = test::can_be_reached(view, up);
@@ -208,10 +208,10 @@ RC_GTEST_PROP(PlanLaw, DesiredReplicasMayChangeTheirNumbers, ()) {
     const PlanView view = any_view(true);
     std::vector<std::uint32_t> to(8);
     for (std::uint32_t i = 0; i < 8; ++i)
-        to[i] = i < view.desired ? i : 2 * i;
+        to[i] = i < view.desired.replicas ? i : 2 * i;
     const std::uint32_t swaps = below(5);
     for (std::uint32_t left = swaps; left > 0; --left)
-        std::swap(to[below(view.desired)], to[below(view.desired)]);
+        std::swap(to[below(view.desired.replicas)], to[below(view.desired.replicas)]);
     PlanView other = view;
     for (PlannedMember& member : other.members)
         if (member.ordinal) member.ordinal = Ordinal{to[member.ordinal->value]};
@@ -260,7 +260,7 @@ void each_variant(const PlanView& base, std::uint32_t first, Visit visit) {
         };
         const std::uint32_t leader = take(voters + 1);
         const std::uint32_t learner = take(5);
-        view.desired = 1 + take(5);
+        view.desired.replicas = 1 + take(5);
         view.version = take(2) == 0 ? Version{3, 5, 29} : Version{3, 6, 11};
         const bool asking = take(2) == 1;
         if (leader < voters) view.members[leader].leader = true;

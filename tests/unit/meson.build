@@ -20,11 +20,12 @@ test('core', executable('core_test',
   'core/lifecycles/migration_test.cpp', 'core/rules/losses_test.cpp',
   'core/rules/deletion_test.cpp', 'core/rules/backup_choice_test.cpp',
   'core/rules/backup_health_test.cpp', 'core/rules/partial_restore_test.cpp',
-  'core/rules/adoption_test.cpp',
+  'core/rules/adoption_test.cpp', 'core/rules/slow_disks_test.cpp',
   include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
-  include_directories: root, link_with: core_consensus, dependencies: gtest_main), suite: ['unit', 'watched'])
+  'core/consensus/servers_test.cpp',
+  include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',
   include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])

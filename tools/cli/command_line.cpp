@@ -120,6 +120,13 @@ void Verb::runs(const std::function<Exit()>& act) const {
     app_->callback([act, exit = exit_] { *exit = act(); });
 }
 
+void Verb::runs_alone(const std::function<Exit()>& act) const {
+    app_->require_subcommand(0, 1);
+    app_->callback([act, app = app_, exit = exit_] {
+        if (app->get_subcommands().empty()) *exit = act();
+    });
+}
+
 void Verb::passes_on(const std::function<Exit(std::vector<std::string>)>& act) const {
     app_->set_help_flag();
     app_->prefix_command();

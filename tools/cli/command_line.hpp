@@ -58,6 +58,8 @@ class Verb {
     Option add_flag(const std::string& name, bool& value, const std::string& help) const;
 
     void runs(const std::function<Exit()>& act) const;
+    // For a verb with subcommands, after they are added: what it does when none is named.
+    void runs_alone(const std::function<Exit()>& act) const;
     // For a verb that another program handles: passes on all words after the verb, also --help.
     void passes_on(const std::function<Exit(std::vector<std::string>)>& act) const;
 

@@ -1,12 +1,19 @@
 #include "tools/quorate/home.hpp"
 
+#include <grp.h>
+#include <linux/capability.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+
+#include <array>
 
 #include <cerrno>
 #include <cstdlib>
 
 #include "adapters/base/files.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
 #include "core/findings.hpp"
@@ -31,6 +38,24 @@ std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
     return found.st_uid;
 }
 
+// Root keeps two of its rights: to read the files that a person names, and to keep the setgid bit
+// of a client's directory, whose group the owner is not in.
+Result<void> become_owner_of(const std::filesystem::path& folder) {
+    struct stat found {};
+    if (::stat(folder.c_str(), &found) != 0 || found.st_uid == 0) return {};
+    constexpr std::uint32_t kept = 1U << CAP_DAC_READ_SEARCH | 1U << CAP_FSETID;
+    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+    std::array<__user_cap_data_struct, 2> rights{};
+    ::syscall(SYS_capget, &header, rights.data());
+    const std::uint32_t left = rights[0].permitted & kept;
+    rights = {{{left, left, 0}, {}}};
+    if (::prctl(PR_SET_KEEPCAPS, 1) != 0 || ::setgroups(0, nullptr) != 0 ||
+        ::setgid(found.st_gid) != 0 || ::setuid(found.st_uid) != 0 ||
+        ::syscall(SYS_capset, &header, rights.data()) != 0)
+        return failed("act as its owner", errno, folder);
+    return {};
+}
+
 // etcd outlives its agent and `up` when those are killed. Empty: none has.
 std::string etcd_without_agents(const machine::Layout& layout) {
     std::vector<Ordinal> replicas;
@@ -45,10 +70,16 @@ std::string etcd_without_agents(const machine::Layout& layout) {
 }  // namespace
 
 std::string default_dir() {
-    return is_pod(machine::Layout(kube::pod_run_dir)) ? kube::pod_run_dir : "quorate-data";
+    if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
+    std::error_code none;
+    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    return installed.empty() || present(working_dir) ? working_dir : installed;
 }
 
 Result<void> must_own(const machine::Layout& layout) {
+    if (::geteuid() == 0 && is_server(layout)) QUORATE_TRY(become_owner_of(layout.cluster()));
+    if (is_installed(layout) && other_owner_of(layout.root()) && ::geteuid() != 0)
+        return refused("belongs to the service; run this command with sudo", layout.root());
     const std::string take_over =
         "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
     const auto owner = other_owner_of(layout.cluster());
@@ -77,6 +108,14 @@ Result<void> must_be_home(const machine::Layout& layout) {
     std::error_code error;
     if (::access(layout.setup().c_str(), R_OK) != 0 && errno == EACCES)
         if (auto owned = must_own(layout); !owned) return owned;
+    if (servers::is_marked_as_removed(layout))
+        return refused("this server was removed from its cluster; run the command on another one",
+                       layout.root());
+    if (is_installed(layout) && !std::filesystem::exists(layout.setup(), error))
+        return unavailable(
+            "is empty: this server has not joined again yet; start it with systemctl "
+            "start quorate, and see journalctl --unit quorate",
+            layout.root());
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
         return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                            ", or specify another directory with --dir",
@@ -87,16 +126,46 @@ Result<void> must_be_home(const machine::Layout& layout) {
 Result<pid_t> must_run(const machine::Layout& layout) {
     if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
     if (const auto pid = running_up(layout)) return *pid;
-    const std::string up = "quorate up" + in_dir(layout);
+    const std::string up = start_command(layout);
     if (const std::string state = etcd_without_agents(layout); !state.empty())
         return unavailable(state + "; start the agents with " + up +
                                ", or stop etcd with quorate down" + in_dir(layout),
                            layout.root());
-    return unavailable("the cluster is not running; start it with " + up, layout.root());
+    return unavailable(std::string(is_server(layout) ? "this server" : "the cluster") +
+                           " is not running; start it with " + up,
+                       layout.root());
 }
 
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
     if (is_pod(layout)) return refused("is in a pod; " + instead, layout.root());
+    return {};
+}
+
+Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead) {
+    if (is_server(layout))
+        return refused("is the directory of a server; " + instead, layout.root());
+    return {};
+}
+
+std::string start_command(const machine::Layout& layout) {
+    if (!is_server(layout)) return "quorate up" + in_dir(layout);
+    return is_installed(layout) ? "systemctl start quorate" : "quorate server" + in_dir(layout);
+}
+
+bool is_installed(const machine::Layout& layout) {
+    std::error_code none;
+    return std::filesystem::read_symlink(installed_dir_link, none) == layout.root() ||
+           std::filesystem::equivalent(installed_dir_link, layout.root(), none);
+}
+
+Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path) {
+    if (!is_installed(layout)) return {};
+    for (const char* closed :
+         {"/boot/", "/etc/", "/home/", "/root/", "/tmp/", "/usr/", "/var/tmp/"})
+        if ((path + "/").starts_with(closed) && !path.starts_with(layout.root().string() + "/"))
+            return refused(std::string("the service cannot write in ") + closed +
+                               "; use a place in /srv or /var that belongs to the user quorate",
+                           path);
     return {};
 }
 

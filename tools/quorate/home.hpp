@@ -15,7 +15,12 @@ namespace quorate::cli {
 using machine::home_at;
 using machine::is_held;
 
-// quorate-data; in a pod, the directory of its agent.
+inline constexpr const char* working_dir = "quorate-data";
+// `quorate server install` makes this link to the directory of the server.
+inline constexpr const char* installed_dir_link = "/etc/quorate/data";
+
+// In a pod, the directory of its agent. Otherwise working_dir, unless that is missing and a server
+// is installed.
 std::string default_dir();
 
 // Refused when there is no cluster in the directory.
@@ -23,10 +28,22 @@ Result<void> must_be_home(const machine::Layout& layout);
 // ... and unavailable when no `up` runs there.
 Result<pid_t> must_run(const machine::Layout& layout);
 // For verbs that write to the directory. Its files are private, so what one user writes, root
-// included, locks any other user out. Also refused when that has already happened.
+// included, locks any other user out. Also refused when that has already happened. In the directory
+// of a server, root becomes its owner instead, and can still read every file.
 Result<void> must_own(const machine::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
+// Refused in the directory of a server: `instead` names what does this there.
+Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead);
+
+// It is the directory of quorate.service on this machine.
+bool is_installed(const machine::Layout& layout);
+// Refused: the sandbox of that service keeps it from writing at this absolute path.
+Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path);
+
+// What a person types to start the agents of this directory.
+std::string start_command(const machine::Layout& layout);
+
 // Prints the failure of must_run and returns the exit code.
 Exit not_running(const Failure& failure);
 

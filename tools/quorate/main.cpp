@@ -16,6 +16,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     using namespace quorate::cli;
     add_up(program);
     add_down(program);
+    add_server(program);
+    add_token(program);
     add_scale(program);
     add_status(program, directory_locator);
     add_wait(program, directory_locator);

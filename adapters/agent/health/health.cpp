@@ -16,6 +16,8 @@ namespace {
 // A full check costs a TLS handshake and an fsync. The checks between them only look for the files.
 constexpr std::int64_t probes_per_full_check = 5;
 constexpr std::int64_t probes_after_crashes = 10;
+// A minute by default, so that a burst of other writes does not count as a slow disk.
+constexpr std::size_t sync_times_kept = 12;
 // etcd is back within seconds, long before a person looks.
 constexpr Span oom_is_shown_for = hours(1);
 constexpr Span check_is_slow_after = seconds(2);
@@ -59,6 +61,7 @@ struct Health::Findings {
     std::filesystem::path open_db;
     // Only a full check finds these.
     int write_error = 0;
+    std::optional<Span> sync_time;
     std::optional<etcd::Answer<Done>> read;
     process::OpenFiles files;
     std::optional<etcd::Answer<Done>> write;  // only while a new generation is on trial
@@ -116,7 +119,10 @@ void Health::check(const State& state) {
         if (has_served) found.missing = missing_in(member);
         if (!found.missing.empty()) found.open_db = process::deleted_but_open(pid, "db");
         if (full) {
+            const Instant before = clock::since_boot();
             found.write_error = try_to_write(member / "wal");
+            if (has_served && found.missing.empty() && found.write_error == 0)
+                found.sync_time = clock::since_boot() - before;
             found.read = members_.client(config_.self)->read_as_new_client(connection_deadline);
             if (!std::holds_alternative<Done>(*found.read))
                 found.files = process::open_files_of(pid);
@@ -144,6 +150,8 @@ void Health::checked(const Findings& found) {
              found.began);
     else
         run_.storage.reset();
+    if (found.sync_time) sync_times_.push_back(*found.sync_time);
+    if (sync_times_.size() > sync_times_kept) sync_times_.erase(sync_times_.begin());
     if (!found.read) return;
 
     const auto* refusal = std::get_if<Refused>(&*found.read);
@@ -206,6 +214,18 @@ std::string Health::doubt(const State& state) const {
     if (passed_round_ != round_) return "it has not passed a health check yet";
     const bool is_slow = checking_for_ && *checking_for_ >= check_is_slow_after;
     return is_slow && running_rollout(state.facts) != nullptr ? "its health check is slow" : "";
+}
+
+std::optional<Span> Health::sync_time() const {
+    if (sync_times_.size() < sync_times_kept) return std::nullopt;
+    return sync_time_so_far();
+}
+
+Span Health::sync_time_so_far() const {
+    if (sync_times_.empty()) return {};
+    std::vector<Span> sorted = sync_times_;
+    std::ranges::sort(sorted, {}, &Span::us);
+    return sorted[(sorted.size() - 1) / 2];
 }
 
 std::vector<Finding> Health::problems(const State& state) const {

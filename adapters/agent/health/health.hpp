@@ -38,6 +38,10 @@ class Health {
     // Why the absence of problems proves nothing for now; empty: it does.
     std::string doubt(const State& state) const;
 
+    // The median duration of the last test writes; 0 before the first.
+    Span sync_time_so_far() const;
+    std::optional<Span> sync_time() const;  // nullopt: there are too few of them yet
+
   private:
     struct Findings;
     // What is known of the etcd process that runs now.
@@ -73,6 +77,7 @@ class Health {
     std::optional<Finding> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     Run run_;
+    std::vector<Span> sync_times_;    // the oldest first
     std::uint64_t round_ = 0;         // counts the calls of check_anew()
     std::uint64_t passed_round_ = 0;  // in which the last full check began that found nothing
     // How long the present check has taken. Counted in ticks, so that a machine that was suspended

@@ -27,6 +27,8 @@ class ReplicaHealth {
     std::vector<Finding> problems(const State& state) const;
     std::map<std::uint32_t, MemberStatus> latest() const;  // newest answers, by ordinal
     MemberStatus own_status() const;
+    Span sync_time_so_far() const { return health_.sync_time_so_far(); }
+    std::optional<Span> sync_time() const { return health_.sync_time(); }
     // `etcd_trusts`: fingerprints of the CAs that etcd was started with. No advice: no warning.
     NextStep certificate_warning(const State& state,
                                  const std::vector<std::string>& etcd_trusts) const;

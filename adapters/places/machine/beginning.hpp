@@ -35,6 +35,10 @@ Result<void> announce_beginning(const Layout& layout);
 // After `up` has written its setup. Returns the source's title. No agent may run.
 Result<std::string> stage_beginning(const Layout& layout, const agent::RestoreSource& source,
                                     const Warn& warn);
+// The same for the SQLite database of a kine, whose revisions are kept. Returns the newest of them.
+// Refused: a process has the database open, and could still write to it.
+Result<Revision> stage_kine_beginning(const Layout& layout, const std::filesystem::path& database);
+
 Result<void> drop_beginning(const Layout& layout);
 
 // For the agent of this replica.

@@ -71,14 +71,18 @@ std::optional<Addresses> addresses_of(const std::vector<ListedMember>& members) 
 
 Result<void> write_client_env(const Layout& layout, const Setup& setup, std::uint32_t replicas) {
     if (replicas == 0) return {};
+    return write_client_env(layout, setup.tls, endpoints(setup.tls, setup.port_base, replicas));
+}
+
+Result<void> write_client_env(const Layout& layout, bool tls, const std::string& urls) {
     std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
     text +=
         "# Some commands need a single endpoint. Override ETCDCTL_ENDPOINTS; --endpoints would "
         "conflict with it:\n";
-    text += "#   ETCDCTL_ENDPOINTS=" + endpoints(setup.tls, setup.port_base, 1) +
+    text += "#   ETCDCTL_ENDPOINTS=" + urls.substr(0, urls.find(',')) +
             " etcdctl snapshot save snapshot.db\n";
-    text += std::string(endpoints_begin) + endpoints(setup.tls, setup.port_base, replicas) + "'\n";
-    if (setup.tls) {
+    text += std::string(endpoints_begin) + urls + "'\n";
+    if (tls) {
         text += "export ETCDCTL_CACERT=" + shell_quoted((layout.pki() / "ca.crt").string()) + "\n";
         text +=
             "export ETCDCTL_CERT=" + shell_quoted((layout.pki() / "client.crt").string()) + "\n";

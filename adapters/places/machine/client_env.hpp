@@ -12,6 +12,8 @@ namespace quorate::machine {
 
 // Changes nothing for 0 replicas: a paused cluster gets its former addresses back.
 Result<void> write_client_env(const Layout& layout, const Setup& setup, std::uint32_t replicas);
+// `urls`: with commas between them.
+Result<void> write_client_env(const Layout& layout, bool tls, const std::string& urls);
 
 struct Addresses {
     bool tls = true;

@@ -143,6 +143,14 @@ void discard_generation(const Layout& layout, OperationId id) {
     }
 }
 
+void discard_generation(const ChangeSharedFiles& change_files, OperationId id) {
+    const auto discarded = change_files([id](const Layout& files) {
+        discard_generation(files, id);
+        return Result<void>();
+    });
+    static_cast<void>(discarded.has_value());
+}
+
 std::optional<Operation> unfinished_rollout(const Layout& layout) {
     const auto record = read_record(layout.record());
     if (!record || !*record) return std::nullopt;

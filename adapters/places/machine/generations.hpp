@@ -50,6 +50,8 @@ void forget_starts(const Layout& layout, OperationId id, Ordinal replica);
 Result<void> keep_generation(const Layout& layout, OperationId id);
 // Deletes this generation, and those whose request never reached the record or was replaced there.
 void discard_generation(const Layout& layout, OperationId id);
+// The same for all agents. After a failure, the generation only takes room.
+void discard_generation(const ChangeSharedFiles& change_files, OperationId id);
 
 // The record's operation if it is a rollout that has not ended; nullopt also without a record.
 std::optional<Operation> unfinished_rollout(const Layout& layout);

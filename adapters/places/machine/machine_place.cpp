@@ -45,10 +45,9 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
 
 // An etcd that still runs decides. Otherwise the record does, and while that cannot be read, the
 // replica starts as it did last time.
-OperationId generation_of(const agent::AgentConfig& config, const Layout& layout, bool tls) {
+OperationId generation_of(const agent::AgentConfig& config, const Layout& layout,
+                          const Seal& seal) {
     if (const auto running = agent::generation_of_running_etcd(config.paths)) return *running;
-    // The agent warns of a wrong signature when it reads the record itself.
-    const auto seal = tls ? Seal(layout.pki(), [](const auto&) {}) : Seal();
     const auto record = read_record(layout.record(), seal);
     if (record && *record) return generation_to_start(**record, config.self);
     return agent::last_etcd_start(config.paths).generation;
@@ -59,13 +58,24 @@ struct Start {
     process::EtcdBinary etcd;
 };
 
+// Most rollouts leave the CA as it is, and must not depend on a write of the shared files.
+Result<void> advance_ca_before_restart(OperationId generation, const Layout& layout,
+                                       const ChangeSharedFiles& change_files) {
+    constexpr auto point = pki::RolloutPoint::before_restart;
+    const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
+    if (!ca || QUORATE_TRY(pki::ca_at(point, generation, *ca)) == *ca) return {};
+    return change_files(
+        [&](const Layout& files) { return pki::advance_ca(point, generation, files.pki()); });
+}
+
 // The generation is read before the kept Setup: it is deleted only after it has become part of
 // that.
-Result<Start> start_with(OperationId generation, const Layout& layout, Ordinal self) {
+Result<Start> start_with(OperationId generation, const Layout& layout, Ordinal self,
+                         const ChangeSharedFiles& change_files) {
     SetupChange change;
     if (generation != OperationId{}) {
         change = QUORATE_TRY(read_generation(layout, generation));
-        QUORATE_TRY(pki::advance_ca(pki::RolloutPoint::before_restart, generation, layout.pki()));
+        QUORATE_TRY(advance_ca_before_restart(generation, layout, change_files));
     }
     const Setup kept = QUORATE_TRY(kept_setup(layout));
     const Setup setup = QUORATE_TRY(with_change(kept, change));
@@ -84,12 +94,15 @@ bool is_on_trial(const agent::AgentConfig& config, const Layout& layout) {
 }
 
 // Sets `config.generation`. One that cannot start is reported, and the kept Setup runs instead.
-Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout, bool tls) {
+Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout, const Seal& seal,
+                                const ChangeSharedFiles& change_files) {
     agent::GenerationSpec& generation = config.generation;
-    generation.id = generation_of(config, layout, tls);
-    generation.keep = [layout](OperationId id) { return keep_generation(layout, id); };
-    generation.discard = [layout](OperationId id) { discard_generation(layout, id); };
-    auto start = start_with(generation.id, layout, config.self);
+    generation.id = generation_of(config, layout, seal);
+    generation.keep = [change_files](OperationId id) {
+        return change_files([id](const Layout& files) { return keep_generation(files, id); });
+    };
+    generation.discard = [change_files](OperationId id) { discard_generation(change_files, id); };
+    auto start = start_with(generation.id, layout, config.self, change_files);
     if (start && is_on_trial(config, layout))
         if (auto counted = count_start(layout, generation.id, config.self); !counted)
             start = tl::unexpected(counted.error());
@@ -99,7 +112,7 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
         generation.failure = text_of(start.error());
     else
         generation.id = {};
-    return start_with({}, layout, config.self);
+    return start_with({}, layout, config.self, change_files);
 }
 
 }  // namespace
@@ -113,6 +126,19 @@ agent::AgentConfig config_of(const Layout& layout, Ordinal self, const Setup& se
     return config;
 }
 
+Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self, const Seal& seal,
+                                           const ChangeSharedFiles& change_files) {
+    agent::AgentConfig before = config_of(layout, self, QUORATE_TRY(kept_setup(layout)));
+    const Start start = QUORATE_TRY(choose_generation(before, layout, seal, change_files));
+    agent::AgentConfig config = config_of(layout, self, start.setup);
+    config.generation = before.generation;
+    config.etcd = start.etcd.path;
+    config.etcd_version = start.etcd.version;
+    config.backup = backup_spec_of(layout, self, config.etcd);
+    config.restore = restore_spec_of(layout, self);
+    return config;
+}
+
 Result<std::unique_ptr<agent::Place>> MachinePlace::open(const Layout& layout, Ordinal self,
                                                          const Warn& warn) {
     QUORATE_TRY(check_socket_directory(layout));
@@ -120,14 +146,10 @@ Result<std::unique_ptr<agent::Place>> MachinePlace::open(const Layout& layout, O
     if (!kept)
         return refused("there is no cluster; quorate up creates one and starts its agents",
                        layout.root());
-    agent::AgentConfig before = config_of(layout, self, *kept);
-    const Start start = QUORATE_TRY(choose_generation(before, layout, kept->tls));
-    agent::AgentConfig config = config_of(layout, self, start.setup);
-    config.generation = before.generation;
-    config.etcd = start.etcd.path;
-    config.etcd_version = start.etcd.version;
-    config.backup = backup_spec_of(layout, self, config.etcd);
-    config.restore = restore_spec_of(layout, self);
+    // The agent warns of a wrong signature when it reads the record itself.
+    const Seal seal = kept->tls ? Seal(layout.pki(), [](const auto&) {}) : Seal();
+    agent::AgentConfig config = QUORATE_TRY(starting_config(
+        layout, self, seal, [layout](const FileChange& change) { return change(layout); }));
     config.certificates = agent::certificates_of(config.paths.pki, agent::loopback_names, self);
     return std::make_unique<MachinePlace>(layout, std::move(config), warn);
 }

@@ -4,6 +4,7 @@
 #include <memory>
 #include "adapters/base/warn.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/machine/seal.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/places/place.hpp"
 
@@ -12,10 +13,14 @@ namespace quorate::machine {
 // The paths, addresses and settings of this replica, without its etcd and the programs beside it.
 agent::AgentConfig config_of(const Layout& layout, Ordinal self, const Setup& setup);
 
+// All that this replica starts with: the settings of the directory, or those of a rolling restart
+// that is under way. `seal`: of the record there. Refused: its etcd cannot be used.
+Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self, const Seal& seal,
+                                           const ChangeSharedFiles& change_files);
+
 class MachinePlace final : public agent::Place {
   public:
-    // With the settings that `up` wrote, or those of a rolling restart that is under way. Refused:
-    // there is no cluster in the directory, or its etcd cannot be used.
+    // Refused: there is no cluster in the directory, or as starting_config().
     static Result<std::unique_ptr<agent::Place>> open(const Layout& layout, Ordinal self,
                                                       const Warn& warn);
 

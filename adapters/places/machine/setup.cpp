@@ -58,10 +58,14 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
     auto content = read_file(file);
     if (!content) return tl::unexpected(content.error());
     if (!*content) return std::optional<Setup>();
+    return std::optional(QUORATE_TRY(parse_setup(**content, file)));
+}
+
+Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file) {
     const auto damaged = [&file](const std::string& why) {
         return refused("is damaged (" + why + "); remove the file and run quorate up again", file);
     };
-    const auto json = json_in(**content);
+    const auto json = json_in(text);
     if (!json.is_object()) return damaged("it is not a JSON object");
     try {
         if (json.at("format") != format)
@@ -76,13 +80,17 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
         setup.assigned = json.value("assigned", Assignments());
         if (auto done = set_all(setup.choices, json.at("settings")); !done)
             return refused(done.error().what, file);
-        return std::optional(setup);
+        return setup;
     } catch (const nlohmann::json::exception& error) {
         return damaged(error.what());
     }
 }
 
 Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) {
+    return replace_file(file, setup_text(setup));
+}
+
+std::string setup_text(const Setup& setup) {
     nlohmann::json settings = nlohmann::json::object();
     for (const agent::KeyText& key : agent::keys_of(setup.choices))
         settings[key.key] = key.value;
@@ -93,7 +101,7 @@ Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) 
         {"format", format},          {"etcd", setup.etcd.string()},  {"etcd_of", others},
         {"tls", setup.tls},          {"port_base", setup.port_base}, {"settings", settings},
         {"assigned", setup.assigned}};
-    return replace_file(file, json_lines(json) + "\n");
+    return json_lines(json) + "\n";
 }
 
 }  // namespace quorate::machine

@@ -37,6 +37,10 @@ Result<void> check_choices(const agent::Choices& choices);
 // `choices` would override.
 Result<void> check_quota_is_named_once(const Assignments& given, const agent::Choices& choices);
 
+// The content of the file. `file` names it in a refusal.
+Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file);
+std::string setup_text(const Setup& setup);
+
 // nullopt: `up` was never called here.
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file);
 Result<void> write_setup(const std::filesystem::path& file, const Setup& setup);

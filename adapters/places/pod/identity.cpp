@@ -82,7 +82,7 @@ agent::Network network_of(const Pod& pod) {
     network.listen_client_url = url_of("0.0.0.0", ports.client);
     network.listen_peer_url = url_of("0.0.0.0", ports.peer);
     network.pages = "0.0.0.0:" + std::to_string(ports.metrics);
-    network.by_name = true;
+    network.by_name = network.names_are_in_dns = true;
     network.agent = peer::TcpPort{"0.0.0.0", ports.agent};
     return network;
 }

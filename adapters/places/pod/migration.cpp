@@ -37,13 +37,6 @@ std::vector<fs::path> kine_databases(const disk::Volume& volume) {
     return found;
 }
 
-// A database and its log keep names that belong together, so that it can still be opened.
-Result<void> rename_kine(const std::string& file) {
-    for (const char* part : {"", "-wal", "-shm"})
-        if (present(file + part)) QUORATE_TRY(move_durably(file + part, file + ".migrated" + part));
-    return {};
-}
-
 // Reads the record until `is_final` says so. False: `stop` was requested first. The API server
 // sends its events only to the agent.
 bool await_record_that(RecordStore& store, const Warn& warn, const std::stop_token& stop,
@@ -333,7 +326,7 @@ Result<void> PodMigration::finish() {
         state.value_or(migration::MigrationState{}).result.message +
         (deployed_ ? ", which refuses writes from now on" : ", which is now state.db.migrated");
     for (const char* name : kine_files)
-        QUORATE_TRY(rename_kine(seed_.volume.root / name));
+        QUORATE_TRY(revisions::rename_migrated_kine(seed_.volume.root / name));
     QUORATE_TRY(remove_tree(seed_.volume.root / staged_copy));
     warn_(line);
     notices_->report({Notice::Kind::normal, Notice::About::replica, "Migrated", line});

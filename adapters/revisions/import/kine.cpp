@@ -133,4 +133,11 @@ Result<void> read_kine(const fs::path& file, const fs::path& to, Bytes size_max)
     return read;
 }
 
+Result<void> rename_migrated_kine(const std::string& database) {
+    for (const char* part : {"", "-wal", "-shm"})
+        if (present(database + part))
+            QUORATE_TRY(move_durably(database + part, database + ".migrated" + part));
+    return {};
+}
+
 }  // namespace quorate::revisions

@@ -18,7 +18,11 @@ namespace quorate::revisions {
 Result<void> read_kine(const std::filesystem::path& database, const std::filesystem::path& to,
                        Bytes size_max = Bytes{std::numeric_limits<std::uint64_t>::max()});
 
-// The same from an open connection, in one or more passes.
+// Renames the database to NAME.migrated, so that no kine serves it again. Its log keeps a name that
+// belongs to it, so it can still be opened.
+Result<void> rename_migrated_kine(const std::string& database);
+
+// The same as read_kine() from an open connection, in one or more passes.
 class KineCopy {
   public:
     explicit KineCopy(SnapshotWriter& writer) : writer_(writer) {}

@@ -22,11 +22,16 @@ class ClientDirectories final : public Clients {
 
     Result<ClientAccess> add(pki::NamedClient client, const std::string& group) override {
         if (client.directory.empty()) client.directory = QUORATE_TRY(directory_of(client.name));
+        QUORATE_TRY(check_service_can_write(layout_, client.directory));
         ClientAccess access{client.directory, {}, {}};
         const ClusterStatus status = QUORATE_TRY(remote_.status());
         for (const MemberReport& member : status.members)
-            if (!member.client_url.empty() && member.ordinal.value < status.desired)
+            if (!member.client_url.empty() && desired_of(status).includes(member.ordinal))
                 access.endpoints.push_back(member.client_url);
+        if (is_server(layout_))
+            access.notes.emplace_back(
+                "These files are on this server only. On each other server that runs the client, "
+                "repeat the command.");
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
         return access;
     }

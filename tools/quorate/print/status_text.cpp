@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/word_for.hpp"
+#include "core/rules/slow_disks.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/words.hpp"
 
@@ -98,17 +99,21 @@ std::string backup_progress(const agent::BackupReport& backup) {
            (proven.empty() ? ", not compared with a member yet" : proven) + drill;
 }
 
-std::string member_table(const MemberReports& members) {
+// `has_own_names`: people have chosen the names, so these do not show the ordinals.
+std::string member_table(const MemberReports& members, bool has_own_names) {
     std::vector<std::vector<std::string>> rows = {
         {"NAME", "MEMBER", "ROLE", "PHASE", "READY", "LAG", "REVISION", "DB", "ETCD", "CLIENT"}};
     const bool beside = any_control_plane(members);
     if (beside) rows.front().push_back("CONTROL-PLANE");
+    if (has_own_names) rows.front().insert(rows.front().begin() + 1, "REPLICA");
     for (const MemberReport& member : members) {
         const MemberCells cells = cells_of(member, members);
         rows.push_back({or_dash(member.name), cells.member_id, cells.role, cells.phase, cells.ready,
                         cells.lag, cells.revision, cells.db_size, cells.etcd_version,
                         cells.client_url});
         if (beside) rows.back().push_back(cells.control_plane);
+        if (has_own_names)
+            rows.back().insert(rows.back().begin() + 1, std::to_string(member.ordinal.value));
     }
     return render_table(rows);
 }
@@ -179,6 +184,9 @@ std::string render_troubles(const agent::ClusterStatus& status) {
         };
         if (member.agent->etcd_exit) add({*member.agent->etcd_exit});
         if (member.agent->certificate) add(*member.agent->certificate);
+        if (const auto time = member.agent->sync_time; time && *time >= sync_is_slow_from)
+            text += member.name + ": its disk is slow: a sync takes " +
+                    std::to_string(time->us / 1'000) + " ms, and etcd needs less than 10 ms\n";
         if (!member.agent->stop_waits_for.empty())
             text += member.name + ": was asked to stop, but keeps etcd serving; it waits for " +
                     member.agent->stop_waits_for + "\n";
@@ -266,7 +274,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour) {
                        "   record " + number_or_dash(status.record_revision) + "   authority " +
                        number_or_dash(status.authority) + "   lineage " +
                        or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
-    text += member_table(status.members);
+    text += member_table(status.members, status.prompt.is_on_server);
     text += render_operation(status);
     text += render_quota(status.members);
     text += render_others(status.other_members);

@@ -68,11 +68,17 @@ ClusterStatus cluster_status(const machine::Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
         if (std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
             known.agents.push_back(Ordinal{i});
-    ClusterStatus status = merge(known, ask_status(layout));
+    ClusterStatus status = cluster_status(layout, known, ask_status(layout));
+    prefer_new_beginning(status, layout);
+    return status;
+}
+
+ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
+                             const std::vector<AgentStatus>& answers) {
+    ClusterStatus status = merge(known, answers);
     status.prompt = agent::prompt_on_machine(layout.root());
     status.backup_step = "to turn it on: quorate backup enable STORE" + in_dir(layout);
     if (!status.backup.known) status.backup = backup_by_file(layout);
-    prefer_new_beginning(status, layout);
     for (Finding& problem : status.problems)
         name_failing_disk(problem, layout, known);
     return status;

@@ -26,6 +26,10 @@ inline constexpr Span request_deadline = agent::request_patience + seconds(5);
 // The status of the whole cluster on this machine, merged from all answers.
 ClusterStatus cluster_status(const machine::Layout& layout);
 
+// The same from other answers, with what the directory says of the backup and of its disks.
+ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
+                             const std::vector<AgentStatus>& answers);
+
 // Whether the etcd of this member trusts other CAs than these fingerprints. False when no etcd
 // runs, or when it does not use TLS.
 bool trusts_others(const MemberReport& self, const std::vector<std::string>& trusted);

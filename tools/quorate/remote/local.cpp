@@ -88,6 +88,8 @@ class LocalLogs final : public Logs {
 
 class DirectoryLocator final : public Locator {
   public:
+    explicit DirectoryLocator(std::string dir) : dir_(std::move(dir)) {}
+
     void add_options(const Verb& verb) override {
         verb.add_option("--dir", dir_, "directory of the cluster").show_default();
     }
@@ -116,7 +118,7 @@ class DirectoryLocator final : public Locator {
     }
 
   private:
-    std::string dir_ = default_dir();
+    std::string dir_;
 };
 
 }  // namespace
@@ -196,9 +198,13 @@ Exit LocalRemote::print_file_failure(const Failure& failure) const {
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     if (is_pod(layout)) return std::make_unique<PodRemote>(layout);
-    return std::make_unique<MachineRemote>(layout);
+    return machine_remote(layout);
 }
 
-std::unique_ptr<Locator> directory_locator() { return std::make_unique<DirectoryLocator>(); }
+std::unique_ptr<Locator> directory_locator() { return locator_of_directory(default_dir()); }
+
+std::unique_ptr<Locator> locator_of_directory(const std::string& dir) {
+    return std::make_unique<DirectoryLocator>(dir);
+}
 
 }  // namespace quorate::cli

@@ -1,5 +1,6 @@
 // A cluster whose agents have their sockets, and whose replicas have their files, beside this
-// process: a directory of `quorate up` (machine.hpp), or the replica of this pod (pod.hpp).
+// process: a directory of `quorate up` (machine.hpp), or the one replica of this server
+// (server.hpp) or of this pod (pod.hpp).
 #pragma once
 
 #include "adapters/status/agent_status.hpp"
@@ -25,11 +26,11 @@ class LocalRemote : public Remote {
     Span polling_pause(Span waited) const final;
     Exit print_status(const OutputFormat& format) final;
     std::string command_to_cancel_migration() const final;
-    Result<std::string> request(Ordinal agent, const std::string& operation) const final;
-    Result<std::string> cancel(Ordinal agent, OperationId operation) const final;
-    Result<std::string> recovery_plan(Ordinal agent) const final;
-    Result<void> approve_recovery(Ordinal agent, const std::string& token) const final;
-    std::unique_ptr<Logs> logs() const final;
+    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
+    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
+    Result<std::string> recovery_plan(Ordinal agent) const override;
+    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
+    std::unique_ptr<Logs> logs() const override;
     Exit print_failure(const Failure& failure) const final;
     Exit print_file_failure(const Failure& failure) const final;
 
@@ -42,5 +43,7 @@ std::unique_ptr<LocalRemote> local_remote(const std::string& dir);
 
 // Names a cluster by --dir.
 std::unique_ptr<Locator> directory_locator();
+// Finds the cluster of this directory, without options.
+std::unique_ptr<Locator> locator_of_directory(const std::string& dir);
 
 }  // namespace quorate::cli

@@ -7,6 +7,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/rollout/request.hpp"
 
 namespace quorate::cli {
@@ -23,7 +24,9 @@ class CaDirectory final : public CaStore {
         return *found;
     }
     Result<void> advance(pki::RolloutPoint point, OperationId rollout) override {
-        QUORATE_TRY(pki::advance_ca(point, rollout, layout_.pki()));
+        QUORATE_TRY(remote_.change_shared_files([&](const machine::Layout& files) {
+            return pki::advance_ca(point, rollout, files.pki());
+        }));
         update_clients();
         return {};
     }
@@ -37,7 +40,7 @@ class CaDirectory final : public CaStore {
     }
     Result<agent::MemberReports> ask_agents() const override {
         agent::MemberReports agents;
-        for (const AgentStatus& answer : ask_status(layout_))
+        for (const AgentStatus& answer : remote_.ask_agents())
             agents.push_back(answer.self);
         return agents;
     }
@@ -76,6 +79,8 @@ Result<std::vector<agent::KeptFolder>> MachineRemote::purge_set_aside(
     return agent::kept_after_purge({layout().replica(replica)}, folders);
 }
 
+std::vector<AgentStatus> MachineRemote::ask_agents() { return ask_status(layout()); }
+
 std::string MachineRemote::name() const { return layout().root(); }
 
 agent::Prompt MachineRemote::prompt() const {
@@ -109,6 +114,11 @@ std::unique_ptr<Certificates> MachineRemote::certificates() const {
 Result<std::unique_ptr<CaStore>> MachineRemote::ca_store(const std::string&) {
     QUORATE_TRY(check_owner());
     return std::make_unique<CaDirectory>(*this);
+}
+
+std::unique_ptr<MachineRemote> machine_remote(const machine::Layout& layout) {
+    if (is_server(layout)) return std::make_unique<ServerRemote>(layout);
+    return std::make_unique<MachineRemote>(layout);
 }
 
 }  // namespace quorate::cli

@@ -5,9 +5,16 @@
 
 namespace quorate::cli {
 
-class MachineRemote final : public LocalRemote {
+class MachineRemote : public LocalRemote {
   public:
     using LocalRemote::LocalRemote;
+
+    // Whether the volume of this replica is in the directory.
+    virtual bool is_here(Ordinal) const { return true; }
+    virtual std::vector<AgentStatus> ask_agents();  // those that answer
+    virtual Result<void> change_shared_files(const machine::FileChange& change) const {
+        return change(layout());
+    }
 
     std::filesystem::path journal_folder(Ordinal replica) const override;
     std::filesystem::path etcd_log_file(Ordinal replica) const override;
@@ -28,5 +35,8 @@ class MachineRemote final : public LocalRemote {
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
 };
+
+// Of `quorate up` or of a server, whichever has this directory.
+std::unique_ptr<MachineRemote> machine_remote(const machine::Layout& layout);
 
 }  // namespace quorate::cli

@@ -39,8 +39,10 @@ class MachineRestores final : public Restores {
 
     Result<void> check_size(const fs::path& snapshot) const override {
         const Bytes quota = agent::quota_in_force(agent::extra_arguments_of(setup_.choices));
-        QUORATE_TRY(
-            agent::check_size({{layout_.replica(Ordinal{0})}, quota, setup_.tls}, snapshot));
+        Ordinal first{0};
+        while (!remote_.is_here(first))
+            ++first.value;
+        QUORATE_TRY(agent::check_size({{layout_.replica(first)}, quota, setup_.tls}, snapshot));
         return {};
     }
 
@@ -51,7 +53,7 @@ class MachineRestores final : public Restores {
     // (docs/etcd-facts.md#adding-a-member).
     std::optional<RestoreTime> expected_time(const RestorePreview& preview) const override {
         const auto desired = machine::read_desired(layout_.desired()).value_or(std::nullopt);
-        const std::uint32_t others = desired && desired->replicas > 1 ? desired->replicas - 1 : 0;
+        const std::uint32_t others = desired && desired->size() > 1 ? desired->size() - 1 : 0;
         const Span away = preview.read + (others > 0 ? seconds(7) : Span{});
         return RestoreTime{away, preview.read + away + (preview.copied + seconds(5)) * others};
     }
@@ -77,6 +79,8 @@ class MachineRestores final : public Restores {
         if (!partial) return tl::unexpected(fail(Exit::usage, partial.error()));
         return PlannedRestore{*plan, *partial};
     }
+
+    bool can_upload_to(Ordinal replica) const override { return remote_.is_here(replica); }
 
     Result<void> upload(const UploadPlace& place, OperationId id,
                         const RestorePlan& plan) const override {
@@ -110,6 +114,8 @@ class MachineRestores final : public Restores {
   private:
     Result<agent::SurveyedVolume> volume_of(Ordinal replica, const ClusterRecord& record,
                                             const fs::path& scratch) const {
+        if (!remote_.is_here(replica))
+            return unavailable("is on another server; run this command there too, and compare", "");
         const process::EtcdBinary etcd =
             QUORATE_TRY(process::find_etcd(etcd_of(setup_, replica).string()));
         return agent::SurveyedVolume{

@@ -50,6 +50,7 @@ class Restores {
     // The one that was kept last, if it may be carried out now. Otherwise prints why not.
     virtual tl::expected<PlannedRestore, Exit> kept_plan() const = 0;
 
+    virtual bool can_upload_to(Ordinal) const { return true; }
     // Puts the plan's source on the seed's volume (adapters/seed/staged_source.hpp). Where no plan
     // is kept, it must be a plain snapshot in a file. Fails as fetch() and agent::check_source().
     virtual Result<void> upload(const UploadPlace& place, OperationId id,

@@ -40,7 +40,8 @@ struct SeedCandidate {
 std::vector<SeedCandidate> seed_candidates(const ClusterStatus& status) {
     std::vector<SeedCandidate> found;
     for (const MemberReport& member : status.members) {
-        if (!member.agent || member.phase == "stuck" || member.ordinal.value >= status.desired)
+        if (!member.agent || member.phase == "stuck" ||
+            !desired_of(status).includes(member.ordinal))
             continue;
         const Bytes quota = member.agent->quota;
         found.push_back({{member.ordinal, quota == Bytes{} ? Bytes{UINT64_MAX} : quota},
@@ -53,10 +54,14 @@ std::vector<SeedCandidate> seed_candidates(const ClusterStatus& status) {
     return found;
 }
 
-Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target) {
+Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target, const Restores& restores) {
+    const auto can_take_it = [&](const SeedCandidate& one) {
+        return restores.can_upload_to(one.place.seed);
+    };
     for (Polling polling(target, seed_patience); polling.next();)
         if (const auto status = target.status())
-            if (auto found = seed_candidates(*status); !found.empty()) return found;
+            if (auto found = seed_candidates(*status); std::ranges::any_of(found, can_take_it))
+                return found;
     return unavailable(
         "no agent answers, and a restore needs at least one; see " + target.command("status"), "");
 }
@@ -69,9 +74,11 @@ bool is_fault_of_volume(const Failure& failure) {
 }
 
 // Returns the first replica that could take it.
-Result<Ordinal> upload_to_seed(const Restores& restores,
-                               const std::vector<SeedCandidate>& candidates, OperationId id,
-                               const RestorePlan& plan) {
+Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandidate> candidates,
+                               OperationId id, const RestorePlan& plan) {
+    std::erase_if(candidates, [&](const SeedCandidate& one) {
+        return !restores.can_upload_to(one.place.seed);
+    });
     for (const SeedCandidate& one : candidates) {
         std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
         const auto sent = restores.upload(one.place, id, plan);
@@ -115,7 +122,7 @@ std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Sp
 
 Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
                    Span timeout) {
-    const auto candidates = await_seed_candidates(target);
+    const auto candidates = await_seed_candidates(target, restores);
     if (!candidates) return target.print_failure(candidates.error());
     RestorePlan plan = planned;
     for (const SeedCandidate& one : *candidates)

@@ -15,7 +15,7 @@ namespace {
 // nullopt: it cannot be read.
 std::optional<std::uint32_t> desired_replicas_in(const machine::Layout& layout) {
     const auto desired = machine::read_desired(layout.desired());
-    return desired && *desired ? std::optional((*desired)->replicas) : std::nullopt;
+    return desired && *desired ? std::optional((*desired)->size()) : std::nullopt;
 }
 
 bool has_same_change(const machine::Layout& layout, const Operation& running,
@@ -38,20 +38,30 @@ Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout
             return refuse_beside(target, *running);
         return watch_operation(target, running->id, timeout);
     }
+    const machine::ChangeSharedFiles change_files =
+        std::bind_front(&MachineRemote::change_shared_files, &target);
     if (runs_no_replica(layout)) {
-        if (auto changed = change_kept_setup(layout, request.change); !changed)
+        if (auto changed = change_without_restart(target, request.change); !changed)
             return fail(Exit::failed, changed.error());
         std::cout << request.title << ": done; no replica runs, so none was restarted" << std::endl;
         return Exit::ok;
     }
     if (desired_replicas_in(layout).value_or(3) < 3)
         warn("with fewer than 3 replicas, the cluster does not serve while a replica restarts");
-    if (auto written = write_generation(layout, request.id, request.change); !written)
-        return fail(Exit::failed, written.error());
+    const auto written = change_files([&](const machine::Layout& files) {
+        return write_generation(files, request.id, request.change);
+    });
+    if (!written) return fail(Exit::failed, written.error());
     const Exit exit = run_operation(target, operation, timeout);
     if (exit == Exit::refused && unfinished_rollout(layout).value_or(Operation()).id != request.id)
-        discard_generation(layout, request.id);
+        discard_generation(change_files, request.id);
     return exit;
+}
+
+Result<void> change_without_restart(const MachineRemote& target,
+                                    const machine::SetupChange& change) {
+    return target.change_shared_files(
+        [&](const machine::Layout& files) { return change_kept_setup(files, change); });
 }
 
 bool runs_no_replica(const machine::Layout& layout) {

@@ -20,6 +20,9 @@ struct RolloutRequest {
 // for the same change, this one watches that rollout.
 Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout);
 
+Result<void> change_without_restart(const MachineRemote& target,
+                                    const machine::SetupChange& change);
+
 // No replica of this directory runs or is about to start, so a change needs no restart.
 bool runs_no_replica(const machine::Layout& layout);
 

@@ -171,6 +171,7 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
                                            const machine::Layout& layout) {
     if (arguments.replicas) QUORATE_TRY(check_replicas(*arguments.replicas));
     if (arguments.port_base) QUORATE_TRY(check_port_base(*arguments.port_base));
+    QUORATE_TRY(must_not_be_a_server(layout, "start it with " + start_command(layout)));
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(check_directory(layout, arguments.port_base.has_value()));
     if (const auto pid = running_up(layout))

@@ -18,7 +18,7 @@ namespace quorate::cli {
 // default.
 struct UpArguments {
     std::optional<std::int64_t> replicas;
-    std::string dir = default_dir();
+    std::string dir = working_dir;
     std::optional<std::string> policy;
     std::string etcd;
     std::optional<std::int64_t> port_base;

@@ -7,7 +7,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -53,6 +53,7 @@ Result<void> check_backup_home(const machine::Layout& layout, const machine::Bac
         return machine;
     if (auto home = must_be_home(layout); !home) return home;
     if (auto owned = must_own(layout); !owned) return owned;
+    if (is_server(layout)) QUORATE_TRY(must_run(layout));
     return check_against_config(layout, change);
 }
 
@@ -60,7 +61,8 @@ Result<void> check_backup_home(const machine::Layout& layout, const machine::Bac
 Result<void> check_not_empty_beside(const machine::Layout& layout,
                                     const machine::BackupPlan& plan) {
     const auto has_data = [](const MemberReport& member) { return member.revision > Revision{1}; };
-    if (std::ranges::any_of(cluster_status(layout).members, has_data)) return {};
+    const ClusterStatus status = QUORATE_TRY(machine_remote(layout)->status());
+    if (std::ranges::any_of(status.members, has_data)) return {};
     const ScopedVariables variables = with_variables_of(plan);
     return agent::check_new_cluster_beside(
         plan.settings.store, "to restore it, run quorate restore plan " +
@@ -77,7 +79,17 @@ Exit change_backup(const BackupArguments& arguments, const machine::BackupChange
     if (plan->is_other_store && !arguments.begins_empty)
         if (auto fine = check_not_empty_beside(layout, *plan); !fine)
             return fail(Exit::usage, fine.error());
-    if (auto saved = save_backup(layout, *plan); !saved) return fail(Exit::failed, saved.error());
+    const std::string& store = plan->settings.store;
+    const std::string folder = store.starts_with("file://") ? store.substr(7) : store;
+    if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
+        return fail(Exit::usage, open.error());
+    const auto saved = machine_remote(layout)->change_shared_files(
+        [&](const machine::Layout& files) { return save_backup(files, *plan); });
+    if (!saved) return fail(Exit::failed, saved.error());
+    if (is_server(layout) && plan->is_other_store && folder.starts_with('/'))
+        warn(
+            "the server that leads writes the backup, so every server must have the same disk at " +
+            store);
     std::cout << render(*plan, layout);
     if (plan->settings.enabled)
         std::cout << (running_up(layout) ? "to see how far it is: quorate status"

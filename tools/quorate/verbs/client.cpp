@@ -220,15 +220,19 @@ Exit list_named_clients(const ClientArguments& arguments) {
                        {"certificate", kept_in}});
         table.push_back({client.name, login, own ? rights_text(own.mapped()) : "unknown", kept_in});
     }
+    // Each server knows only the clients that it renews.
+    const bool is_on_server = target->prompt().is_on_server;
     for (const auto& [user, left] : rights) {
         all.push_back({{"name", user},
                        {"login", nullptr},
                        {"rights", rights_json(left)},
                        {"certificate", nullptr}});
-        table.push_back({user, "unknown", rights_text(left), "not renewed"});
+        table.push_back({user, "unknown", rights_text(left),
+                         is_on_server ? "none on this server" : "not renewed"});
     }
     if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
     if (!known) warn("the rights are unknown: " + text_of(known.error()));
+    if (is_on_server) return Exit::ok;
     for (const auto& [user, left] : rights)
         warn(user +
              " is no client of this cluster, but still has its etcd user; to delete that, run " +

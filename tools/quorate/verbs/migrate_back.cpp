@@ -72,7 +72,7 @@ Exit back(const BackArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (present(arguments.to))
         return fail(Exit::refused, arguments.to + ": already exists; specify a new file");
-    const auto member = MachineRemote(layout).member(MemberChoice::leader);
+    const auto member = machine_remote(layout)->member(MemberChoice::leader);
     if (!member) return fail(Exit::unreachable, member.error());
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member->client, layout.root());

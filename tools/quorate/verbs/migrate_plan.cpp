@@ -240,6 +240,12 @@ Exit plan_migration(const PlanArguments& arguments) {
     if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
         !machine)
         return fail(Exit::usage, machine.error());
+    if (auto machine =
+            must_not_be_a_server(layout,
+                                 "a cluster of servers gets data when it is founded: see "
+                                 "--datastore-endpoint and --from in quorate server --help");
+        !machine)
+        return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const migration::MigrationFiles files = migration_files(layout);

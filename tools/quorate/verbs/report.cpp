@@ -201,6 +201,12 @@ void add_report_also_of_files(const Verb& program) {
     verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
     kubernetes->add_options_beside_paths(verb);
     verb.runs([arguments, kubernetes] {
+        const std::string dir = arguments->dir.empty() ? default_dir() : arguments->dir;
+        // The other journals of a server's cluster are on other machines.
+        if (!kubernetes->is_given() && arguments->paths.empty() && is_server(home_at(dir))) {
+            arguments->locator = locator_of_directory(dir);
+            return write_incident(*arguments, fetch_accounts);
+        }
         if (!kubernetes->is_given()) return write_incident(*arguments, read_local_accounts);
         if (arguments->paths.empty() && arguments->dir.empty())
             return write_incident(*arguments, fetch_accounts);

@@ -1,10 +1,11 @@
-// quorate run: runs one agent, as `quorate up` starts it, or in a pod.
+// quorate run: runs one agent, as `quorate up` or `quorate server` starts it, or in a pod.
 #include <sys/prctl.h>
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/places/machine/machine_place.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
+#include "adapters/places/server/server_place.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/quorate/home.hpp"
@@ -41,14 +42,16 @@ Exit run(const RunArguments& arguments) {
                                      " is not a replica; the range is 0 to " +
                                      std::to_string(limits::replicas_max - 1));
     const Ordinal self{static_cast<std::uint32_t>(*arguments.ordinal)};
-    return run_at(machine::MachinePlace::open(home_at(arguments.dir), self, warn));
+    const machine::Layout layout = home_at(arguments.dir);
+    return run_at(is_server(layout) ? servers::ServerPlace::open(layout)
+                                    : machine::MachinePlace::open(layout, self, warn));
 }
 
 }  // namespace
 
 void add_run(const Verb& program) {
     auto arguments = std::make_shared<RunArguments>();
-    const Verb verb = program.add_verb("run", "runs one agent; used by quorate up and the chart");
+    const Verb verb = program.add_verb("run", "runs one agent; used by up, server and the chart");
     verb.add_option("--dir", arguments->dir, "directory of the cluster (outside Kubernetes)")
         .show_default();
     verb.add_option("--ordinal", arguments->ordinal, "replica number (outside Kubernetes)");

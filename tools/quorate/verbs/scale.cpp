@@ -39,6 +39,10 @@ Exit scale(const ScaleArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
         return fail(Exit::usage, machine.error());
+    if (auto machine = must_not_be_a_server(
+            layout, "add one with quorate token create, or run quorate server remove");
+        !machine)
+        return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     auto before = machine::read_desired(layout.desired());

@@ -100,7 +100,7 @@ Result<machine::SetupChange> setup_change_of(const SetArguments& arguments,
 // With a quota below its data, etcd would refuse every write.
 Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
     if (runs_no_replica(layout)) return {};
-    const ServingMember member = QUORATE_TRY(MachineRemote(layout).member(MemberChoice::any));
+    const ServingMember member = QUORATE_TRY(machine_remote(layout)->member(MemberChoice::any));
     const MemberStatus status = member.client->status(seconds(10));
     if (!status.answers)
         return refused("the size of the database is unknown; see quorate status", "quota");
@@ -138,6 +138,7 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
     after.agent_backoff_min = before.agent_backoff_min;
     after.agent_backoff_max = before.agent_backoff_max;
     after.control_plane_grace = before.control_plane_grace;
+    after.election_timeout_max = before.election_timeout_max;
     return after != before;
 }
 
@@ -163,6 +164,8 @@ Exit set_settings(const SetArguments& arguments) {
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     const auto change = setup_change_of(arguments, layout);
     if (!change) return fail(Exit::usage, change.error());
+    if (is_server(layout))
+        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     if (!running_up(layout))
         return fail(Exit::unreachable,
                     "the cluster is not running, so nothing was changed; start it with the new "
@@ -175,11 +178,10 @@ Exit set_settings(const SetArguments& arguments) {
     const auto after = check_change(arguments, layout, *before, *change);
     if (!after) return fail(Exit::usage, after.error());
     const std::string title = title_of_change(*change);
-    if (is_rolling || needs_restart(before->choices, after->choices)) {
-        MachineRemote target(layout);
-        return roll_out(target, {new_operation_id(), title, *change}, *timeout);
-    }
-    if (auto changed = change_kept_setup(layout, *change); !changed)
+    const auto target = machine_remote(layout);
+    if (is_rolling || needs_restart(before->choices, after->choices))
+        return roll_out(*target, {new_operation_id(), title, *change}, *timeout);
+    if (auto changed = change_without_restart(*target, *change); !changed)
         return fail(Exit::failed, changed.error());
     std::cout << title << (after->choices == before->choices ? ": unchanged" : ": done")
               << "; no replica needs a restart" << std::endl;

@@ -23,21 +23,25 @@ struct UpgradeArguments {
 
 Result<RolloutRequest> plan_upgrade(const UpgradeArguments& arguments,
                                     const machine::Layout& layout) {
-    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(arguments.etcd));
+    if (arguments.etcd.empty() && !is_server(layout))
+        return refused("is required: name the etcd binary to switch to", "--etcd");
     const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
+    const bool switches = !arguments.etcd.empty();
+    const process::EtcdBinary etcd =
+        QUORATE_TRY(process::find_etcd(switches ? arguments.etcd : setup.etcd.string()));
     QUORATE_TRY(try_arguments(etcd, setup.choices.etcd_arguments));
-    RolloutRequest request{new_operation_id(), "upgrade", {.etcd = etcd.path}};
+    RolloutRequest request{new_operation_id(), "upgrade", {.etcd = switches ? etcd.path : ""}};
     if (arguments.replica) {
         const std::string replica = std::to_string(*arguments.replica);
         const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
-        if (desired && *arguments.replica >= desired->replicas)
+        if (desired && !desired->includes(Ordinal{*arguments.replica}))
             return refused(replica + " is out of range; the desired replica count is " +
-                               std::to_string(desired->replicas),
+                               std::to_string(desired->size()),
                            "--replica");
         request.change.only = Ordinal{*arguments.replica};
         request.title += " of replica " + replica;
     }
-    request.title += " to etcd " + to_text(etcd.version);
+    request.title += switches ? " to etcd " + to_text(etcd.version) : " to the installed etcd";
     return request;
 }
 
@@ -51,8 +55,7 @@ Exit upgrade(const UpgradeArguments& arguments) {
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
     const auto request = plan_upgrade(arguments, layout);
     if (!request) return fail(Exit::usage, request.error());
-    MachineRemote target(layout);
-    return roll_out(target, *request, *timeout);
+    return roll_out(*machine_remote(layout), *request, *timeout);
 }
 
 }  // namespace
@@ -61,7 +64,9 @@ void add_upgrade(const Verb& program) {
     auto arguments = std::make_shared<UpgradeArguments>();
     const Verb verb =
         program.add_verb("upgrade", "switches to another etcd binary, one replica at a time");
-    verb.add_option("--etcd", arguments->etcd, "etcd binary to switch to").required();
+    verb.add_option("--etcd", arguments->etcd,
+                    "etcd binary to switch to; on servers it may be left out, and each restarts "
+                    "with the one that it has now");
     verb.add_option("--replica", arguments->replica, "upgrade only this replica");
     verb.add_option("--timeout", arguments->timeout, "how long to watch each step").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();

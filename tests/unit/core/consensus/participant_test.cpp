@@ -84,6 +84,9 @@ class Group {
             run_for(milliseconds(10));
         return outcomes_.at(id);
     }
+    const Outcome* outcome_of(RequestId id) const {
+        return outcomes_.contains(id) ? &outcomes_.at(id) : nullptr;
+    }
     // Afterwards the first three replicas are the acceptors.
     void form() {
         run_for(seconds(3));
@@ -174,6 +177,22 @@ struct ThreeAcceptors : testing::Test {
 
     Group group;
 };
+
+TEST_F(ThreeAcceptors, TakeTurnsWhenEachMessageWaitsForASlowDisk) {
+    std::vector<RequestId> asked(3);
+    std::vector<int> done(3);
+    for (int hop = 0; hop < 300; ++hop) {
+        for (std::uint32_t o = 0; o < 3; ++o) {
+            const Outcome* outcome = group.outcome_of(asked[o]);
+            if (outcome != nullptr && is_done(*outcome)) ++done[o];
+            if (outcome != nullptr || hop == 0) asked[o] = group.submit(o, Read{});
+        }
+        for (std::size_t sent = group.in_flight.size(); sent > 0; --sent)
+            group.deliver(0, 1);
+        group.pass(milliseconds(400));
+    }
+    EXPECT_GE(std::ranges::min(done), 8) << done[0] << " " << done[1] << " " << done[2];
+}
 
 TEST_F(ThreeAcceptors, WriteNothingWhileNothingChanges) {
     const Acceptor before = group.at(1).acceptor();

@@ -88,6 +88,22 @@ TEST(Member, ASilentVoterIsFailedAfterTheLimit) {
     EXPECT_EQ("M17 -> failed", moved(turn_member(state, member_id(2))));
 }
 
+TEST(Member, AServerThatIsOffKeepsItsVoteUntilItIsInTheWay) {
+    State away = test::state();
+    silent(away, 2, hours(1));
+    probed(away).status.machine_is_away = true;
+    EXPECT_EQ("none", moved(turn_member(away, member_id(2))));
+
+    State undesired = away;
+    undesired.facts.desired->replicas = 2;
+    EXPECT_EQ("M17 -> failed", moved(turn_member(undesired, member_id(2))));
+
+    State growing = away;
+    growing.facts.desired->replicas = 4;
+    growing.facts.record->replicas[Ordinal{3}].claim = VolumeClaim::wants_admission;
+    EXPECT_EQ("M17 -> failed", moved(turn_member(growing, member_id(2))));
+}
+
 TEST(Member, SilenceCountsFromWhenTheMemberWasFirstSuspected) {
     State state = test::state();
     silent(state, 2, hours(1));

@@ -42,7 +42,7 @@ PlannedMember drawn(const std::string& word) {
 
 PlanView view(std::uint32_t desired, const std::string& picture, const Extra& extra = {}) {
     PlanView view;
-    view.desired = desired;
+    view.desired.replicas = desired;
     view.version = extra.version;
     view.asking = extra.asking;
     view.expelling = extra.expelling;

@@ -1,0 +1,98 @@
+#include "adapters/places/server/directory.hpp"
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/base/set_aside.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/machine/home.hpp"
+#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/servers/local_files.hpp"
+
+namespace quorate::servers {
+namespace {
+
+std::filesystem::path removal_mark(const machine::Layout& layout) {
+    return layout.root() / "removed";
+}
+
+std::filesystem::path former_servers(const machine::Layout& layout) {
+    return layout.root() / "set-aside";
+}
+
+// The entries that belong to one server, and go with it.
+Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout) {
+    std::vector<std::string> names = QUORATE_TRY(names_in(layout.root()));
+    std::erase_if(names, [&](const std::string& name) {
+        const std::filesystem::path path = layout.root() / name;
+        return path == removal_mark(layout) || path == former_servers(layout) ||
+               path == own_hosts_file(layout) || name.find(".scratch.") != std::string::npos;
+    });
+    return names;
+}
+
+Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
+                                                const std::string& reason) {
+    const std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
+    if (names.empty()) return std::filesystem::path();
+    const std::filesystem::path folder =
+        former_servers(layout) /
+        QUORATE_TRY(free_name(former_servers(layout), "", reason, clock::wall()));
+    QUORATE_TRY(make_directory(folder));
+    for (const std::string& name : names)
+        QUORATE_TRY(move_durably(layout.root() / name, folder / name));
+    return folder;
+}
+
+}  // namespace
+
+Result<DirectorySurvey> survey_directory(const machine::Layout& layout) {
+    using enum consensus::DirectoryContent;
+    const std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
+    if (is_marked_as_removed(layout)) return DirectorySurvey{removed_server};
+    if (is_server(layout)) return DirectorySurvey{server};
+    // A fill_directory() that was interrupted leaves these two.
+    for (const std::string& name : names)
+        if (name != "pki" && name != "backup") return DirectorySurvey{other, name};
+    return DirectorySurvey{nothing};
+}
+
+std::filesystem::path own_hosts_file(const machine::Layout& layout) {
+    return layout.root() / "hosts";
+}
+
+Result<void> fill_directory(const machine::Layout& layout, const machine::FileChange& fill) {
+    if (!present(layout.root())) QUORATE_TRY(make_directory(layout.root()));
+    const Scratch scratch(scratch_path(layout.root(), "server"));
+    const machine::Layout filled(scratch.path());
+    QUORATE_TRY(make_directory(filled.cluster()));
+    QUORATE_TRY(fill(filled));
+
+    QUORATE_TRY(set_entries_aside(layout, "unfinished"));
+    QUORATE_TRY(unmark(layout));
+    for (const char* name : {"pki", "backup", "cluster"})
+        if (present(scratch / name))
+            QUORATE_TRY(move_durably(scratch / name, layout.root() / name));
+    return {};
+}
+
+Result<void> mark_as_removed(const machine::Layout& layout) {
+    return replace_file(removal_mark(layout),
+                        "This server was removed from its cluster. Its data is in set-aside.\n");
+}
+
+bool is_marked_as_removed(const machine::Layout& layout) {
+    std::error_code unreadable;
+    return std::filesystem::exists(removal_mark(layout), unreadable);
+}
+
+Result<void> unmark(const machine::Layout& layout) { return remove_tree(removal_mark(layout)); }
+
+Result<std::filesystem::path> set_server_aside(const machine::Layout& layout) {
+    if (const auto server = read_local_server(layout)) {
+        QUORATE_TRY(forget_membership(server->options.config_dir));
+        QUORATE_TRY(end_leftovers(layout));
+    }
+    return set_entries_aside(layout, "removed");
+}
+
+}  // namespace quorate::servers

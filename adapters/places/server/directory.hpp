@@ -1,0 +1,34 @@
+// The directory of a server as a whole: what it holds, and how it is filled and emptied. After a
+// crash at any point it is that of a server, or else holds nothing that a server would start with.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+
+#include "adapters/machine/layout.hpp"
+#include "core/consensus/joining.hpp"
+
+namespace quorate::servers {
+
+struct DirectorySurvey {
+    consensus::DirectoryContent content = consensus::DirectoryContent::nothing;
+    std::string stranger = {};  // for `other`: an entry that does not belong there
+};
+Result<DirectorySurvey> survey_directory(const machine::Layout& layout);
+
+// Where a server keeps its hosts file unless a person names another.
+std::filesystem::path own_hosts_file(const machine::Layout& layout);
+
+// `fill` writes the files of a new server to a temporary directory. They are then moved in place.
+Result<void> fill_directory(const machine::Layout& layout, const machine::FileChange& fill);
+
+// From now on no server starts here unless a person asks for that. A running one stops.
+Result<void> mark_as_removed(const machine::Layout& layout);
+bool is_marked_as_removed(const machine::Layout& layout);
+Result<void> unmark(const machine::Layout& layout);
+
+// Stops the etcd of a directory that is marked, and sets all its data aside. No server may run
+// there. Returns the folder; empty: that was done before.
+Result<std::filesystem::path> set_server_aside(const machine::Layout& layout);
+
+}  // namespace quorate::servers

@@ -1,0 +1,237 @@
+#include "adapters/places/server/door.hpp"
+
+#include <charconv>
+#include <sstream>
+
+#include "adapters/api/client.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/journal/export.hpp"
+#include "adapters/journal/journal.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/process/log_file.hpp"
+#include "adapters/status/ask.hpp"
+#include "adapters/status/status_json.hpp"
+#include "core/consensus/joining.hpp"
+#include "core/wire/consensus.hpp"
+
+namespace quorate::servers {
+namespace {
+
+constexpr std::size_t door_threads = 4;
+constexpr Span agent_patience = agent::request_patience + seconds(2);
+constexpr Span door_patience = minutes(1);
+// So a server is accepted for no longer than this after its certificate has expired.
+constexpr Span door_connection_age_max = minutes(10);
+constexpr Span admission_deadline = seconds(10);
+
+http::Page packet_page(const consensus::Packet& packet) { return page_of(wire::encode(packet)); }
+
+std::string small_file(const std::filesystem::path& file) {
+    return read_file(file).value_or(std::nullopt).value_or("");
+}
+
+std::uint64_t number_in(const std::string& text) {
+    std::uint64_t number = 0;
+    std::from_chars(text.data(), text.data() + text.size(), number);
+    return number;
+}
+
+Result<std::string> exported_journal(const std::filesystem::path& folder) {
+    const auto source = QUORATE_TRY(journal::open_read_only(folder));
+    std::ostringstream bytes;
+    QUORATE_TRY(journal::export_to_stream(*source, bytes));
+    return std::move(bytes).str();
+}
+
+// Blocks.
+Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
+                                   const std::string& path, const std::string& body) {
+    if (path == ping_path) return std::string();
+    if (path == journal_path) return exported_journal(layout.journal(self));
+    if (path == etcd_log_path) {
+        const auto lines = QUORATE_TRY(process::last_lines(layout.etcd_log(self), number_in(body)));
+        std::string text;
+        for (const std::string& line : lines)
+            text += line + '\n';
+        return text;
+    }
+    api::Client agent(layout.socket(self));
+    if (path == status_path) return agent.status(agent::ask_deadline);
+    if (path == recovery_plan_path) return agent.recover_plan(agent::ask_deadline);
+    if (path == request_path) return agent.request_operation(body, agent_patience);
+    if (path == cancel_path) return agent.cancel_operation({number_in(body)}, agent_patience);
+    if (path != approve_path) return refused("this release does not know " + path, "");
+    QUORATE_TRY(agent.approve_recovery(body, agent_patience));
+    return std::string();
+}
+
+// What is not given comes from the cluster.
+Result<void> check_settings_agree(const std::vector<std::string>& given,
+                                  const machine::Setup& kept) {
+    const machine::Assignments values = QUORATE_TRY(machine::parse_assignments(given));
+    const machine::Setup wanted = QUORATE_TRY(with_change(kept, {.values = values}));
+    const std::vector<agent::KeyText> ours = keys_of(kept.choices);
+    const std::vector<agent::KeyText> theirs = keys_of(wanted.choices);
+    const auto shown = [](const agent::KeyText& key) {
+        return key.value.empty() ? "not set" : '"' + key.value + '"';
+    };
+    for (std::size_t i = 0; i < ours.size(); ++i)
+        if (ours[i].value != theirs[i].value)
+            return refused(ours[i].key + " is " + shown(theirs[i]) + " here, and " +
+                               shown(ours[i]) +
+                               " in the cluster; leave it out, or change it for all servers "
+                               "with quorate set on one of them",
+                           "");
+    return {};
+}
+
+}  // namespace
+
+Door::Door(Loop& loop, machine::Layout layout, const LocalServer& server, Replication& replication,
+           Hooks hooks)
+    : loop_(loop),
+      layout_(std::move(layout)),
+      self_(server.self.replica),
+      options_(server.options),
+      replication_(replication),
+      hooks_(std::move(hooks)),
+      pem_(certificate_files(layout_, self_), peer::End::server),
+      tasks_(loop, door_threads) {}
+
+Result<std::shared_ptr<ssl_ctx_st>> Door::tls() {
+    if (QUORATE_TRY(pem_.refresh())) context_ = door_context(pem_.get(), judge_);
+    return context_;
+}
+
+Result<void> Door::open() {
+    QUORATE_TRY(tls());
+    http::Serving serving{.method = "POST", .body_max = packet_size_max, .patience = door_patience};
+    serving.answer_later = std::bind_front(&Door::answer_here, this);
+    QUORATE_TRY(remove_tree(layout_.server_socket()));
+    socket_ = QUORATE_TRY(
+        http::Server::start(loop_, "unix:" + layout_.server_socket().string(), serving));
+
+    serving.kept = door_connection_age_max;
+    serving.tls = [this] { return tls().value_or(nullptr); };
+    serving.answer_later = std::bind_front(&Door::answer, this);
+    const std::string address = options_.bind.empty() ? any_address() : options_.bind;
+    port_ = QUORATE_TRY(
+        http::Server::start(loop_, with_port(address, Ports(options_.port_base).door), serving));
+    return {};
+}
+
+void Door::close() {
+    port_.reset();
+    socket_.reset();
+    tasks_.stop();
+}
+
+void Door::answer_here(const http::Call& call, const http::Respond& respond) {
+    if (const auto request = wire::decode_body<consensus::ViewRequest>(call.body))
+        return respond(packet_page({replication_.view(*request)}));
+    auto request = wire::decode_body<consensus::ChangeRequest>(call.body);
+    if (!request) return respond({400, "the server runs another release; send it SIGHUP"});
+    replication_.submit(
+        std::move(request->change), request->within,
+        [respond](const consensus::ChangeReply& reply) { respond(packet_page({reply})); });
+}
+
+void Door::answer(const http::Call& call, const http::Respond& respond) {
+    if (call.path == join_path) return answer_stranger(call, respond);
+    const auto caller = peer::agent_named(peer::names_shown(call.tls));
+    if (!caller) return respond({403, "only a server of this cluster may ask this"});
+    if (call.path == letter_path) {
+        const auto letter = wire::decode_body<consensus::Letter>(call.body);
+        if (!letter || letter->from.server.replica != *caller)
+            return respond({400, "this is no letter of that server"});
+        return respond(packet_page({replication_.receive(*letter, std::string(call.address))}));
+    }
+    // A removed server still has its certificate.
+    if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
+        return respond({403, "the calling server is not listed in this cluster"});
+    tasks_.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
+        return std::function<void()>(
+            [respond, page = page_of(answer_command(layout_, self_, path, body))] {
+                respond(page);
+            });
+    });
+}
+
+// Without the token a caller learns only the name of the cluster, and nothing of its packet is
+// read.
+void Door::answer_stranger(const http::Call& call, const http::Respond& respond) {
+    const auto request = wire::decode_body<consensus::Proven>(call.body);
+    if (!request) return respond({400, "this is no request to join"});
+    consensus::HelloReply hello;
+    hello.cluster = small_file(layout_.name());
+    const auto token = token_of(*request, small_file(layout_.token()), hello.cluster);
+    if (!token) return respond(packet_page({consensus::Proven{{}, wire::encode({hello}), ""}}));
+
+    const auto send = [respond, token, proof = request->proof](const consensus::Packet& packet) {
+        respond(packet_page({prove(*token, packet, proof)}));
+    };
+    const auto joining = wire::decode_body<consensus::JoinRequest>(request->packet);
+    if (!joining)
+        return send({consensus::HelloReply{replication_.boot(), hello.cluster,
+                                           small_file(layout_.pki() / "ca.crt"), clock::wall(),
+                                           hooks_.member_serves()}});
+    if (token->ends != Instant{} && token->ends <= clock::wall())
+        return send({consensus::JoinReply{"the token expired at " + utc_text(token->ends) +
+                                          ", and it is " + utc_text(clock::wall()) +
+                                          "; run quorate token create on any server"}});
+    check_applicant(*joining, std::string(call.address),
+                    [send](const consensus::JoinReply& reply) { send({reply}); });
+}
+
+void Door::check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
+                           const Reply& reply) {
+    const auto address = as_address(request.address.empty() ? seen_at : request.address);
+    if (!address || !consensus::is_server_name(request.name))
+        return reply({"the name or the address of this machine cannot be used"});
+    const auto kept = machine::kept_setup(layout_);
+    if (!kept) return reply({text_of(kept.error())});
+    if (auto agree = check_settings_agree(request.settings, *kept); !agree)
+        return reply({agree.error().what});
+
+    tasks_.run(
+        [this, reply, limit = kept->choices.policy.unresponsive_after,
+         applicant = consensus::Applicant{request.name, request.id, *address, request.etcd}] {
+            const Ports ports(options_.port_base);
+            const auto closed = first_closed_port(
+                applicant.address, {ports.client, ports.peer, ports.door, ports.reports});
+            return std::function<void()>([this, reply, limit, applicant, closed] {
+                if (!closed) return admit(applicant, limit, reply);
+                reply({"server " + options_.name + " cannot connect to this machine at " +
+                       with_port(applicant.address, *closed) +
+                       "; open that port, or give the right address with --advertise"});
+            });
+        });
+}
+
+void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
+                 const Reply& reply) {
+    const consensus::ServerView view = replication_.view();
+    if (!view.is_confirmed || !view.missing.empty())
+        return reply(
+            {"no majority of the servers answers; see quorate status on server " + options_.name,
+             view.missing.empty()});
+    const auto plan = plan_admission(applicant, *view.state, self_, replication_.contacts(),
+                                     unresponsive_after, clock::since_boot());
+    if (const auto* refusal = std::get_if<consensus::AdmissionRefusal>(&plan))
+        return reply({refusal->text, refusal->is_passing});
+
+    const auto admitted = [this, applicant, reply](const consensus::ChangeReply& ended) {
+        const auto state = state_after(ended);
+        if (!state) return reply({state.error().what, state.error().kind != FailureKind::refused});
+        const auto listed = server_with_id(*state, applicant.id);
+        if (!listed) return reply({"the server was removed again at once"});
+        replication_.address_is(listed->replica, applicant.address);
+        hooks_.print_line("server " + applicant.name + " at " + applicant.address +
+                          " joins as replica " + std::to_string(listed->replica.value));
+        reply({"", false, replication_.chosen(), replication_.contacts().addresses()});
+    };
+    replication_.submit(std::get<consensus::AdmitServer>(plan), admission_deadline, admitted);
+}
+
+}  // namespace quorate::servers

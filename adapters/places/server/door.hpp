@@ -1,0 +1,53 @@
+// The port at which a server takes the letters and commands of other servers, and machines that
+// want to join. It also answers the agent and commands of its own machine, on a unix socket.
+// adapters/servers/calls.hpp has the other end of each.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "adapters/places/server/replication.hpp"
+#include "adapters/servers/token.hpp"
+
+namespace quorate::servers {
+
+class Door {
+  public:
+    struct Hooks {
+        std::function<bool()> member_serves;
+        std::function<void(const std::string& line)> print_line;
+    };
+
+    Door(Loop& loop, machine::Layout layout, const LocalServer& server, Replication& replication,
+         Hooks hooks);
+
+    // Refused: the port is in use, or the server's certificate cannot be used.
+    Result<void> open();
+    void close();
+
+  private:
+    using Reply = std::function<void(const consensus::JoinReply&)>;
+
+    Result<std::shared_ptr<ssl_ctx_st>> tls();
+    void answer_here(const http::Call& call, const http::Respond& respond);
+    void answer(const http::Call& call, const http::Respond& respond);
+    void answer_stranger(const http::Call& call, const http::Respond& respond);
+    void check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
+                         const Reply& reply);
+    void admit(const consensus::Applicant& applicant, Span unresponsive_after, const Reply& reply);
+
+    Loop& loop_;
+    const machine::Layout layout_;
+    const Ordinal self_;
+    const ServerOptions options_;
+    Replication& replication_;
+    const Hooks hooks_;
+    peer::CurrentPem pem_;
+    const peer::Judge judge_{is_server_of_cluster};
+    std::shared_ptr<ssl_ctx_st> context_;
+    Tasks tasks_;
+    std::unique_ptr<http::Server> port_;
+    std::unique_ptr<http::Server> socket_;
+};
+
+}  // namespace quorate::servers

@@ -1,0 +1,468 @@
+#include "adapters/places/server/joining.hpp"
+
+#include <unistd.h>
+
+#include <array>
+#include <future>
+
+#include "adapters/base/loop.hpp"
+#include "adapters/base/random.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/pki/ca.hpp"
+#include "adapters/pki/pki.hpp"
+#include "adapters/pki/signing_key.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/server.hpp"
+#include "adapters/places/server/server_place.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "adapters/servers/calls.hpp"
+#include "core/wire/consensus.hpp"
+
+namespace quorate::servers {
+namespace {
+
+using consensus::DoorAnswer;
+using consensus::StartVerdict;
+
+constexpr Span hello_deadline = seconds(3);
+// The other end tries four ports, and then needs a round.
+constexpr Span join_deadline = seconds(30);
+constexpr Span asking_pause = milliseconds(200);
+// Servers call a silent one every second, and may just have lost two seconds on a dead connection.
+constexpr Span listening_before_founding = milliseconds(3'500);
+// For a server that is only named, and not expected to start at the same time.
+constexpr Span silent_door_patience = seconds(10);
+constexpr Span quiet_waiting = seconds(15);
+// A new certificate is valid from an hour before it was made.
+constexpr Span clock_difference_max = minutes(30);
+
+// A machine that is no server yet. It holds the ports that it will need, so that a server can try
+// them, and answers other machines that it has no cluster either.
+class Lobby {
+  public:
+    explicit Lobby(Token token) : token_(std::move(token)) {}
+
+    Result<void> open(const ServerOptions& options) {
+        const Ports ports(options.port_base);
+        const std::string address = options.bind.empty() ? any_address() : options.bind;
+        for (const std::uint16_t port : {ports.client, ports.peer, ports.pages, ports.reports})
+            held_.push_back(QUORATE_TRY(hold_port(address, port)));
+        QUORATE_TRY(hold_port(address, ports.door));
+
+        std::error_code none;
+        const Scratch pki(scratch_path(std::filesystem::temp_directory_path(none), "lobby"));
+        QUORATE_TRY(pki::ensure_pki(pki.path(), agent::loopback_names));
+        peer::CurrentPem pem({pki / "ca.crt", pki / "peer.crt", pki / "peer.key"},
+                             peer::End::server);
+        QUORATE_TRY(pem.refresh());
+        door_ = QUORATE_TRY(http::Server::start(
+            loop_, with_port(address, ports.door),
+            {.answer = [this](const http::Call& call) { return answer(call); },
+             .method = "POST",
+             .body_max = 1 << 10,
+             .tls = [context = door_context(pem.get(), judge_)] { return context; }}));
+        return {};
+    }
+
+    std::uint64_t boot() const { return boot_; }
+    // A server that expects one of its own cluster here has rejected this certificate.
+    bool is_called() const { return is_called_; }
+
+    void serve_for(Span span) { loop_.run_for(span); }
+    template <class Value>
+    Value serve_until(std::future<Value> future) {
+        while (future.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+            loop_.run_one(milliseconds(5));
+        return future.get();
+    }
+
+  private:
+    http::Page answer(const http::Call& call) const {
+        const auto request = wire::decode_body<consensus::Proven>(call.body);
+        if (!request || !is_proven(*request, token_))
+            return page_of(refused("it is no server, and waits with another token", ""));
+        consensus::HelloReply reply;
+        reply.boot = boot_;
+        return page_of(wire::encode({prove(token_, {reply}, request->proof)}));
+    }
+
+    const Token token_;
+    const std::uint64_t boot_ = random_number();
+    bool is_called_ = false;
+    const peer::Judge judge_{[](const peer::Shown&) { return false; },
+                             [this](const std::string&) { is_called_ = true; }};
+    Loop loop_;
+    std::vector<std::shared_ptr<FileDescriptor>> held_;
+    std::unique_ptr<http::Server> door_;
+};
+
+template <class Reply>
+struct Answered {
+    Reply reply;
+    bool is_proven = false;
+};
+
+template <class Reply>
+Result<Answered<Reply>> ask_door(const DoorUrl& door, const std::string& cas, const Token& token,
+                                 const consensus::Packet& packet, Span deadline) {
+    const consensus::Proven request = prove(token, packet);
+    const auto answer = wire::decode_body<consensus::Proven>(
+        QUORATE_TRY(post_as_stranger(door, cas, wire::encode({request}), deadline)));
+    auto reply = answer ? wire::decode_body<Reply>(answer->packet) : std::nullopt;
+    if (!reply)
+        return unavailable("it does not answer as a server of this release does",
+                           url_of(door.host, door.port));
+    return Answered<Reply>{std::move(*reply), is_proven(*answer, token, request.proof)};
+}
+
+// One door, and what it has said to a Hello.
+struct Knock {
+    std::string named;
+    DoorUrl door = {};  // with its address
+    Result<Answered<consensus::HelloReply>> answer = unavailable("", "");
+};
+
+Knock knock_at(const std::string& named, const Token& token) {
+    const DoorUrl door = parse_door(named, 0).value_or(DoorUrl{});
+    const auto address = resolve(door.host);
+    if (!address) return {named, door, tl::unexpected(address.error())};
+    const DoorUrl at{*address, door.port};
+    return {named, at,
+            ask_door<consensus::HelloReply>(at, "", token, {consensus::Hello{random_number()}},
+                                            hello_deadline)};
+}
+
+// Anybody may claim to have a cluster, since that only prevents a founding.
+DoorAnswer answer_of(const Knock& knock, std::uint64_t own_boot) {
+    if (!knock.answer) return DoorAnswer::silent;
+    if (!knock.answer->reply.cluster.empty()) return DoorAnswer::has_cluster;
+    if (!knock.answer->is_proven) return DoorAnswer::silent;
+    return knock.answer->reply.boot == own_boot ? DoorAnswer::is_self : DoorAnswer::has_no_cluster;
+}
+
+Result<void> check_hello(const Knock& knock, const Token& token, const ServerOptions& options) {
+    const consensus::HelloReply& hello = knock.answer->reply;
+    const std::string renew = "run quorate token create on that server";
+    if (!knock.answer->is_proven) {
+        const bool is_foreign = !token.cluster.empty() && token.cluster != hello.cluster &&
+                                is_cluster_name(hello.cluster);
+        return refused(is_foreign ? "the token is of cluster " + token.cluster +
+                                        ", and this server is of " + hello.cluster + "; " + renew
+                                  : "the token is wrong, or was replaced; " + renew,
+                       knock.named);
+    }
+    const Instant own = clock::wall();
+    if (own < hello.wall - clock_difference_max || own > hello.wall + clock_difference_max)
+        return refused("its clock says " + utc_text(hello.wall) + ", and that of this machine " +
+                           utc_text(own) + "; set the clocks, or certificates will be refused",
+                       knock.named);
+    const Ports ports(options.port_base);
+    if (const auto closed =
+            hello.serves
+                ? first_closed_port(knock.door.host, {ports.client, ports.peer, ports.reports})
+                : std::nullopt)
+        return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
+                           "; open that port",
+                       knock.named);
+    return {};
+}
+
+Result<void> write_server(const machine::Layout& layout, LocalServer server,
+                          const consensus::Acceptor& acceptor) {
+    QUORATE_TRY(copy_shared_state(acceptor.accepted->state, nullptr, layout, server.options.etcd));
+    server.addresses[server.self.replica] = own_address(server);
+    QUORATE_TRY(ensure_certificates(layout, server));
+    QUORATE_TRY(write_acceptor(layout, acceptor));
+    return write_local_server(layout, server);
+}
+
+// The shared settings name no etcd: each server has its own, until an upgrade names one for all.
+Result<machine::Setup> first_setup(const ServerStart& start, const ServerOptions& options) {
+    const machine::Assignments values = QUORATE_TRY(machine::parse_assignments(start.settings));
+    for (const auto& [key, value] : values)
+        if (key.starts_with("backup_"))
+            return refused("use quorate backup enable once the server runs", "--set " + key);
+    machine::Setup setup;
+    setup.port_base = options.port_base;
+    return with_change(setup, {.values = values});
+}
+
+// What a person gives wins over what is remembered.
+ServerOptions merged(ServerOptions options, const ServerOptions& given) {
+    for (const auto field : {&ServerOptions::bind, &ServerOptions::advertise, &ServerOptions::name,
+                             &ServerOptions::etcd, &ServerOptions::config_dir})
+        if (!(given.*field).empty()) options.*field = given.*field == "none" ? "" : given.*field;
+    for (const auto field : {&ServerOptions::tls_names, &ServerOptions::doors})
+        if (!(given.*field).empty()) options.*field = given.*field;
+    if (given.port_base != 0) options.port_base = given.port_base;
+    return options;
+}
+
+Result<void> update_server(const machine::Layout& layout, const ServerStart& start) {
+    const LocalServer before = QUORATE_TRY(read_local_server(layout));
+    LocalServer server = before;
+    ServerOptions& options = server.options = merged(before.options, start.given);
+    if (options.name != before.options.name)
+        return refused("this server is called " + before.options.name + "; leave the option out",
+                       "--name " + options.name);
+    if (options.port_base != before.options.port_base)
+        return refused("the ports of this cluster begin at " +
+                           std::to_string(before.options.port_base) + "; leave the option out",
+                       "--port-base " + std::to_string(options.port_base));
+    if (!start.given.etcd.empty())
+        options.etcd = QUORATE_TRY(process::find_etcd(options.etcd)).path;
+    if (options.bind != before.options.bind && !options.bind.empty())
+        QUORATE_TRY(hold_port(options.bind, 0));
+    return server == before ? Result<void>() : write_local_server(layout, server);
+}
+
+// One call of become_server() on a machine that is no server.
+class FirstStart {
+  public:
+    FirstStart(const machine::Layout& layout, const ServerStart& start, consensus::StartFacts facts,
+               ServerOptions options, Token token)
+        : layout_(layout),
+          start_(start),
+          facts_(std::move(facts)),
+          options_(std::move(options)),
+          token_(std::move(token)),
+          lobby_(token_) {}
+
+    Result<StartOutcome> run(const std::function<void(const std::string&)>& print_line) {
+        etcd_ = QUORATE_TRY(process::find_etcd(options_.etcd));
+        options_.etcd = etcd_.path;
+        const machine::Setup setup = QUORATE_TRY(first_setup(start_, options_));
+        QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
+        QUORATE_TRY(lobby_.open(options_));
+
+        const Instant began = clock::since_boot();
+        for (bool has_printed = false;; lobby_.serve_for(asking_pause)) {
+            const std::vector<Knock> knocks = knock_at_all();
+            const Span waited = clock::since_boot() - began;
+            const StartVerdict verdict = judge_start(facts_);
+            if (verdict == StartVerdict::refuse_called) return refusal_of_a_call();
+            if (verdict == StartVerdict::found && waited < listening_before_founding) continue;
+            if (verdict == StartVerdict::found) return found(setup);
+
+            const Result<StartOutcome> joined =
+                verdict == StartVerdict::join ? join(knocks) : why_waiting(knocks);
+            const bool is_expected = start_.founds || verdict == StartVerdict::join;
+            if (joined || joined.error().kind != FailureKind::unavailable ||
+                waited >=
+                    std::min(start_.patience, is_expected ? start_.patience : silent_door_patience))
+                return joined;
+            if (waited >= quiet_waiting && !std::exchange(has_printed, true))
+                print_line("waiting: " + text_of(joined.error()));
+        }
+    }
+
+  private:
+    std::vector<Knock> knock_at_all() {
+        std::vector<std::future<Knock>> asked;
+        for (const std::string& named : options_.doors)
+            asked.push_back(std::async(std::launch::async, knock_at, named, token_));
+        std::vector<Knock> knocks;
+        facts_.doors.clear();
+        for (std::future<Knock>& one : asked) {
+            knocks.push_back(lobby_.serve_until(std::move(one)));
+            facts_.doors.push_back(answer_of(knocks.back(), lobby_.boot()));
+        }
+        facts_.is_called = lobby_.is_called();
+        return knocks;
+    }
+
+    Result<StartOutcome> refusal_of_a_call() const {
+        return refused(
+            "servers of an existing cluster keep calling this machine, so it founds no second "
+            "cluster; join them with --server and --token, or run quorate server remove there",
+            "--cluster-init");
+    }
+
+    Result<StartOutcome> why_waiting(const std::vector<Knock>& knocks) const {
+        const std::string step = "; start it, open its port, or name another server with --server";
+        for (const Knock& knock : knocks)
+            if (!knock.answer)
+                return unavailable("does not answer (" + knock.answer.error().what + ")" + step,
+                                   knock.named);
+        if (knocks.empty())
+            return unavailable(
+                "is empty, and this machine was the only server of its cluster; mount its disk, or "
+                "run quorate server uninstall --last, found a new cluster and restore a backup",
+                layout_.root());
+        return unavailable(
+            "has no cluster yet; the first machine that --server names founds it, "
+            "with --cluster-init",
+            knocks.front().named);
+    }
+
+    // A door that knows the token comes first: another machine may be at a remembered address.
+    Result<StartOutcome> join(const std::vector<Knock>& knocks) {
+        const auto rank = [](const Knock& knock) {
+            const bool has_cluster = knock.answer && !knock.answer->reply.cluster.empty();
+            return std::tuple(has_cluster, has_cluster && knock.answer->is_proven,
+                              has_cluster && knock.answer->reply.serves);
+        };
+        const Knock& knock = *std::ranges::max_element(knocks, {}, rank);
+        const auto answered = lobby_.serve_until(
+            std::async(std::launch::async, [&]() -> Result<Answered<consensus::JoinReply>> {
+                QUORATE_TRY(check_hello(knock, token_, options_));
+                const consensus::JoinRequest request{options_.name, id_,
+                                                     advertised_address(options_), etcd_.version,
+                                                     start_.settings};
+                return ask_door<consensus::JoinReply>(knock.door, knock.answer->reply.cas, token_,
+                                                      {request}, join_deadline);
+            }));
+        if (!answered && answered.error().kind == FailureKind::refused)
+            return tl::unexpected(answered.error());
+        // The request may be repeated: the same id gets the same replica.
+        if (!answered) return unavailable(answered.error().what, knock.named);
+        const consensus::JoinReply& reply = answered->reply;
+        if (reply.is_passing) return unavailable(reply.refusal, knock.named);
+        const auto self = reply.chosen ? server_with_id(reply.chosen->state, id_) : std::nullopt;
+        if (!self) return refused(reply.refusal, knock.named);
+
+        consensus::Acceptor acceptor{{self->replica, {random_number()}}, {}, {}};
+        keep_chosen(acceptor, *reply.chosen);
+        QUORATE_TRY(fill_directory(layout_, [&](const machine::Layout& filled) {
+            return write_server(filled, {*self, options_, reply.addresses}, acceptor);
+        }));
+        return StartOutcome::joined;
+    }
+
+    Result<void> write_first_files(const machine::Layout& filled,
+                                   const machine::Setup& setup) const {
+        const std::string cluster = new_cluster_name();
+        const bool has_token = !token_.text.empty();
+        std::string names;
+        for (const std::string& name : options_.tls_names)
+            names += name + "\n";
+        const auto ca = QUORATE_TRY(pki::make_ca());
+        QUORATE_TRY(pki::write_ca(filled.pki(), ca));
+        QUORATE_TRY(pki::ensure_signing_key(filled.pki() / pki::signing_key_file));
+        QUORATE_TRY(replace_file(filled.name(), cluster));
+        QUORATE_TRY(replace_file(filled.token(), (has_token ? token_ : new_token(cluster)).text));
+        QUORATE_TRY(replace_file(filled.tls_names(), names));
+        return write_setup(filled.setup(), setup);
+    }
+
+    Result<StartOutcome> found(const machine::Setup& setup) {
+        if (!token_.cluster.empty())
+            return refused("the token is of cluster " + token_.cluster +
+                               "; to join it, name one of its servers with --server. For a new "
+                               "cluster, leave the token out or choose one of your own",
+                           "--cluster-init");
+        const auto fill = [&](const machine::Layout& filled) -> Result<void> {
+            QUORATE_TRY(write_first_files(filled, setup));
+            consensus::Acceptor acceptor = consensus::founding_acceptor(
+                {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
+            consensus::SharedState& state = acceptor.accepted->state;
+            admit({options_.name, id_, {}}, state);
+            state.files = QUORATE_TRY(collect_shared_files(filled));
+            QUORATE_TRY(write_server(filled, {*server_with_id(state, id_), options_}, acceptor));
+            return start_.stage_data ? start_.stage_data(filled) : Result<void>();
+        };
+        QUORATE_TRY(fill_directory(layout_, fill));
+        return StartOutcome::founded;
+    }
+
+    const machine::Layout& layout_;
+    const ServerStart& start_;
+    consensus::StartFacts facts_;
+    ServerOptions options_;
+    const Token token_;
+    const consensus::ServerId id_{random_number()};
+    process::EtcdBinary etcd_;
+    Lobby lobby_;
+};
+
+Result<ServerOptions> with_defaults(ServerOptions options) {
+    std::array<char, 256> host{};
+    ::gethostname(host.data(), host.size() - 1);
+    if (options.name.empty()) options.name = host.data();
+    if (!consensus::is_server_name(options.name))
+        return refused("use up to 63 letters, digits, dots and hyphens", "--name " + options.name);
+    if (options.port_base == 0) options.port_base = default_port_base;
+    for (const std::string& named : options.doors)
+        if (const auto door = parse_door(named, 0); door->port != Ports(options.port_base).door)
+            return refused("all servers have the same ports, and with --port-base " +
+                               std::to_string(options.port_base) + " this one must be " +
+                               std::to_string(Ports(options.port_base).door),
+                           "--server " + named);
+    return options;
+}
+
+// Before the cluster lists this machine.
+Result<void> check_writable(std::filesystem::path path) {
+    while (!present(path))
+        path = path.parent_path();
+    if (::access(path.c_str(), W_OK | X_OK) == 0) return {};
+    return refused("is not writable by this user; choose another directory with --dir", path);
+}
+
+}  // namespace
+
+Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,
+                                   const std::function<void(const std::string&)>& print_line) {
+    const DirectorySurvey survey = QUORATE_TRY(survey_directory(layout));
+    if (survey.content == consensus::DirectoryContent::removed_server)
+        QUORATE_TRY(set_server_aside(layout));
+    const bool is_server = survey.content == consensus::DirectoryContent::server;
+    const auto former =
+        is_server ? std::nullopt : QUORATE_TRY(read_membership(start.given.config_dir));
+    const ServerOptions options = merged(former ? former->options : ServerOptions(), start.given);
+    const consensus::StartFacts facts{
+        survey.content, former.has_value(), former && former->mount != mount_of(layout.root()),
+        start.founds,   start.starts_over,  std::vector(options.doors.size(), DoorAnswer::silent)};
+    switch (judge_start(facts)) {
+        case StartVerdict::run:
+            QUORATE_TRY(update_server(layout, start));
+            return StartOutcome::was_a_server;
+        case StartVerdict::refuse_unmounted:
+            return unavailable(
+                "was on the disk at " + former->mount + ", and is now on that at " +
+                    mount_of(layout.root()).string() +
+                    "; mount the disk. If it is gone for good, mount a new one there",
+                layout.root());
+        case StartVerdict::refuse_other_data:
+            return refused("holds " + survey.stranger +
+                               ", which belongs to no server; choose an empty directory with --dir",
+                           layout.root());
+        case StartVerdict::refuse_removed:
+            return refused(
+                "this server was removed from its cluster, and its data is set aside; to "
+                "use the machine again, add --start-over",
+                layout.root());
+        case StartVerdict::refuse_unasked:
+            return refused(
+                "is empty; found a cluster with --cluster-init, or join one with --server "
+                "and --token",
+                layout.root());
+        case StartVerdict::join:
+        case StartVerdict::found:
+        case StartVerdict::ask_again:
+        case StartVerdict::refuse_called:
+            break;
+    }
+    // The remembered token is the newest that this server knew; an old command may have expired.
+    const Token token = former && !(start.token && start.token->ends > clock::wall())
+                            ? Token{former->token}
+                            : start.token.value_or(Token{});
+    if (token.text.empty() && !options.doors.empty())
+        return refused(
+            "needs --token or --token-file; quorate token create prints a token on any "
+            "server",
+            "--server");
+    QUORATE_TRY(check_writable(layout.root()));
+    FirstStart first(layout, start, facts, QUORATE_TRY(with_defaults(options)), token);
+    const StartOutcome outcome = QUORATE_TRY(first.run(print_line));
+    const LocalServer server = QUORATE_TRY(read_local_server(layout));
+    QUORATE_TRY(remember_membership(layout, server));
+    return outcome;
+}
+
+}  // namespace quorate::servers

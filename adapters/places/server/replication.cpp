@@ -1,0 +1,270 @@
+#include "adapters/places/server/replication.hpp"
+
+#include <algorithm>
+
+#include "adapters/base/random.hpp"
+#include "adapters/clock/clock.hpp"
+#include "core/base/limits.hpp"
+#include "core/wire/consensus.hpp"
+
+namespace quorate::servers {
+namespace {
+
+// The receiver syncs before it answers.
+constexpr Span letter_deadline = seconds(2);
+constexpr Span seek_period = seconds(2);
+constexpr Span sync_retry_period = seconds(2);
+// Longer than the pause between two polls.
+constexpr Span sighting_lasts = seconds(5);
+
+bool is_valid(const consensus::Greeting& greeting) {
+    return greeting.server.replica.value < limits::replicas_max &&
+           (greeting.address.empty() || as_address(greeting.address) == greeting.address);
+}
+
+}  // namespace
+
+// One thread for each other server, so that one which hangs delays no other, and one that seeks.
+Replication::Replication(Loop& loop, machine::Layout layout, const LocalServer& server, Hooks hooks)
+    : layout_(std::move(layout)),
+      self_(server.self),
+      options_(server.options),
+      hooks_(std::move(hooks)),
+      boot_(random_number()),
+      contacts_(self_.replica, server.addresses, clock::since_boot()),
+      has_met_a_split_(server.stands_alone),
+      wake_timer_(loop),
+      seek_timer_(loop),
+      tasks_(loop, limits::replicas_max) {}
+
+Result<void> Replication::start() {
+    QUORATE_TRY(load());
+    seek();
+    return {};
+}
+
+Result<void> Replication::load() {
+    auto acceptor = QUORATE_TRY(read_acceptor(layout_));
+    if (!acceptor || acceptor->name.replica != self_.replica) {
+        hooks_.warn(layout_.acceptor().string() +
+                    " is missing or damaged; this server learns the state from the others");
+        acceptor = {{self_.replica, consensus::AcceptorId{random_number()}}, {}, {}};
+        QUORATE_TRY(write_acceptor(layout_, *acceptor));
+    }
+    participant_.emplace(std::move(*acceptor), random_number(), clock::since_boot());
+    carry_out(participant_->wake(clock::since_boot()));
+    return {};
+}
+
+const consensus::SharedState* Replication::state() const {
+    return participant_ ? participant_->state() : nullptr;
+}
+
+consensus::ServerView Replication::view(const consensus::ViewRequest& request) const {
+    const Instant now = clock::since_boot();
+    consensus::ServerView view;
+    view.self = self_;
+    view.addresses = contacts_.addresses();
+    for (const auto& [replica, address] : view.addresses)
+        if (replica == self_.replica || contacts_.answers(replica, now))
+            view.answering.push_back(replica);
+    if (may_be_a_copy()) view.original_at = original_.address;
+    if (now < other_side_.at + sighting_lasts) view.split_from = other_side_.address;
+    if (!participant_) return view;
+
+    view.is_confirmed = state() != nullptr;
+    const auto& accepted = participant_->acceptor().accepted;
+    if (!accepted) return view;
+    const consensus::Proposal& newest = view.is_confirmed ? chosen() : *accepted;
+    view.state = newest.state;
+    for (const consensus::AcceptorName& acceptor : newest.acceptors)
+        view.acceptors.push_back(acceptor.replica);
+    view.holds_lease = participant_->holds_lease(request.fence, now + request.margin);
+    view.missing = participant_->missing();
+    return view;
+}
+
+void Replication::submit(consensus::Change change, Span within, Ended ended) {
+    if (!participant_ || may_be_a_copy())
+        return ended({Refused{Refusal::not_reachable,
+                              participant_ ? "this server runs on another machine too"
+                                           : "this server cannot write to its disk"},
+                      std::nullopt});
+    ++last_request_.value;
+    requests_[last_request_] = std::move(ended);
+    const Instant now = clock::since_boot();
+    carry_out(participant_->submit({last_request_, std::move(change), now + within}, now));
+}
+
+void Replication::note_voter(MemberId voter) {
+    if (!participant_) return;
+    participant_->note_voter(voter);
+    carry_out(participant_->wake(clock::since_boot()));
+}
+
+void Replication::address_is(Ordinal replica, const std::string& address) {
+    if (replica == self_.replica) return contacts_.own_address_is(address);
+    consensus::Addresses one;
+    one[replica] = address;
+    contacts_.learn_addresses(one, clock::since_boot());
+}
+
+void Replication::carry_out(consensus::Ready ready) {
+    if (ready.must_sync)
+        if (auto synced = write_acceptor(layout_, participant_->acceptor()); !synced)
+            return begin_again(synced.error());
+    for (const consensus::Envelope& envelope : ready.messages)
+        for (const Ordinal to : envelope.to ? std::vector{*envelope.to} : recipients())
+            enqueue(to, envelope.message);
+    for (const auto& [to, outbox] : outboxes_)
+        send(to);
+    wake_timer_.set(participant_->wake_at() - clock::since_boot(),
+                    [this] { carry_out(participant_->wake(clock::since_boot())); });
+
+    std::optional<consensus::SharedState> now_known;
+    if (const consensus::SharedState* known = state()) {
+        if (was_removed(*known, self_)) hooks_.removed();
+        contacts_.forget_unlisted(*known, clock::since_boot());
+        if (!ready.ended.empty()) now_known = *known;
+    }
+    hooks_.changed();
+    for (consensus::RequestEnded& ended : ready.ended)
+        requests_.extract(ended.id).mapped()({std::move(ended.outcome), now_known});
+}
+
+// The participant has promised what the disk may not have, so it must not go on.
+void Replication::begin_again(const Failure& failure) {
+    hooks_.warn(text_of(failure) + "; until that works, this server does not count for a majority");
+    participant_.reset();
+    wake_timer_.set(sync_retry_period, [this] {
+        if (auto loaded = load(); !loaded) begin_again(loaded.error());
+    });
+    for (const auto& [id, ended] : std::exchange(requests_, {}))
+        ended({Unknown{text_of(failure)}, std::nullopt});
+}
+
+std::vector<Ordinal> Replication::recipients() const {
+    std::vector<Ordinal> all;
+    for (const auto& [replica, address] : contacts_.addresses())
+        if (replica != self_.replica) all.push_back(replica);
+    return all;
+}
+
+// The consensus allows for lost messages, and newer ones say more.
+void Replication::enqueue(Ordinal to, const consensus::Message& message) {
+    std::deque<consensus::Message>& waiting = outboxes_[to].waiting;
+    if (waiting.size() == letter_messages_max) waiting.pop_front();
+    waiting.push_back(message);
+}
+
+void Replication::send(Ordinal to) {
+    Outbox& outbox = outboxes_.at(to);
+    const std::string* known = contacts_.addresses().find(to);
+    if (outbox.is_under_way || outbox.waiting.empty() || known == nullptr) return;
+    consensus::Letter letter{greeting(), {}};
+    for (consensus::Message& message : std::exchange(outbox.waiting, {}))
+        if (!may_be_a_copy()) letter.messages.push_back({std::move(message)});
+    // Machines may have swapped their addresses. Whichever answers is then found at its new one.
+    if (!outbox.client)
+        outbox.client = std::make_shared<DoorClient>(layout_, self_.replica, std::nullopt);
+    outbox.is_under_way = true;
+    tasks_.run([this, to, client = outbox.client, bytes = wire::encode({std::move(letter)}),
+                door = DoorUrl{*known, Ports(options_.port_base).door}] {
+        return std::function<void()>(
+            [this, to, door, answer = client->post(door, letter_path, bytes, letter_deadline)] {
+                outboxes_.at(to).is_under_way = false;
+                take_receipt(answer, door.host);
+                send(to);
+            });
+    });
+}
+
+// While a server is silent, tries the doors that a person has named. A name there may lead to a new
+// address.
+void Replication::seek() {
+    const auto again = [this] { seek_timer_.set(seek_period, [this] { seek(); }); };
+    const consensus::ServerView now = view();
+    if (now.is_confirmed && now.answering.size() >= now.state->servers.size()) return again();
+    tasks_.run([this, again, bytes = wire::encode({consensus::Letter{greeting(), {}}})] {
+        std::map<std::string, Result<std::string>> answers;
+        for (const std::string& named : options_.doors) {
+            auto door = parse_door(named, Ports(options_.port_base).door);
+            const auto address = door ? resolve(door->host) : tl::unexpected(door.error());
+            if (!address) continue;
+            answers[*address] = DoorClient(layout_, self_.replica, std::nullopt)
+                                    .post({*address, door->port}, letter_path, bytes, seconds(1));
+        }
+        return std::function<void()>([this, again, answers] {
+            for (const auto& [address, answer] : answers)
+                take_receipt(answer, address);
+            again();
+        });
+    });
+}
+
+consensus::Reception Replication::meet(const consensus::Greeting& from,
+                                       const std::string& seen_at) {
+    const Instant now = clock::since_boot();
+    const consensus::Reception reception = contacts_.meet(from, seen_at, own_side(), now);
+    if (reception == consensus::Reception::split) {
+        has_met_a_split_ = true;
+        other_side_ = {seen_at, now};
+    }
+    return reception;
+}
+
+consensus::Receipt Replication::receive(const consensus::Letter& letter,
+                                        const std::string& seen_at) {
+    consensus::Reception reception = consensus::Reception::duplicate;
+    if (is_valid(letter.from) && letter.from.boot != boot_) reception = meet(letter.from, seen_at);
+    if (reception == consensus::Reception::welcome && !may_be_a_copy())
+        for (const consensus::Posted& posted : letter.messages)
+            if (participant_)
+                carry_out(participant_->receive(letter.from.server.replica, posted.message,
+                                                clock::since_boot()));
+    hooks_.changed();
+    return {greeting(), reception, contacts_.working_addresses(clock::since_boot())};
+}
+
+void Replication::take_receipt(const Result<std::string>& answer, const std::string& address) {
+    const auto receipt = wire::decode_body<consensus::Receipt>(answer.value_or(""));
+    if (!receipt || !is_valid(receipt->from) || receipt->from.boot == boot_) return;
+    const Instant now = clock::since_boot();
+    switch (receipt->reception) {
+        case consensus::Reception::welcome:
+            if (meet(receipt->from, address) == consensus::Reception::welcome)
+                contacts_.learn_addresses(receipt->working, now);
+            break;
+        case consensus::Reception::removed:
+            if (removal_counts(receipt->from, own_side())) hooks_.removed();
+            break;
+        case consensus::Reception::duplicate: {
+            const std::string* working = receipt->working.find(self_.replica);
+            original_ = {working == nullptr ? address : *working, now};
+            break;
+        }
+        case consensus::Reception::split:
+            other_side_ = {address, now};
+            break;
+    }
+    hooks_.changed();
+}
+
+consensus::Greeting Replication::greeting() const {
+    return {self_, boot_, own_side().takeovers, advertised_address(options_)};
+}
+
+consensus::OwnSide Replication::own_side() const {
+    if (!participant_) return {nullptr, 0, has_met_a_split_};
+    const auto& accepted = participant_->acceptor().accepted;
+    return {state(), accepted ? accepted->rank.takeovers : 0,
+            has_met_a_split_ || (state() != nullptr && participant_->missing().empty())};
+}
+
+// The one that has a quorum already goes on. The other takes no part while the first is reported.
+bool Replication::may_be_a_copy() const {
+    return state() == nullptr && !original_.address.empty() &&
+           clock::since_boot() < original_.at + sighting_lasts;
+}
+
+}  // namespace quorate::servers

@@ -1,0 +1,93 @@
+// Runs this server's part in the consensus (core/consensus): it syncs the acceptor, and exchanges
+// letters with the other servers. It decides nothing itself.
+//
+// To be used only on the thread of its loop, which also does the syncs.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "adapters/base/loop.hpp"
+#include "adapters/base/warn.hpp"
+#include "adapters/servers/calls.hpp"
+#include "adapters/servers/local_files.hpp"
+
+namespace quorate::servers {
+
+class Replication {
+  public:
+    struct Hooks {
+        // state() or the addresses may have changed. Called before any request ends with them.
+        std::function<void()> changed;
+        std::function<void()> removed;  // from its cluster; may be called more than once
+        Warn warn;
+    };
+    using Ended = std::function<void(const consensus::ChangeReply&)>;
+
+    Replication(Loop& loop, machine::Layout layout, const LocalServer& server, Hooks hooks);
+
+    // Refused: the acceptor is of a newer release.
+    Result<void> start();
+    void stop() { tasks_.stop(); }
+
+    // Null until a quorum has confirmed it in this life.
+    const consensus::SharedState* state() const;
+    const consensus::Proposal& chosen() const { return participant_->chosen(); }  // of state()
+    consensus::ServerView view(const consensus::ViewRequest& request = {}) const;
+    const consensus::Contacts& contacts() const { return contacts_; }
+    bool has_met_a_split() const { return has_met_a_split_; }
+    std::uint64_t boot() const { return boot_; }
+
+    void submit(consensus::Change change, Span within, Ended ended);
+    consensus::Receipt receive(const consensus::Letter& letter, const std::string& seen_at);
+    void note_voter(MemberId voter);
+    void address_is(Ordinal replica, const std::string& address);
+
+  private:
+    struct Outbox {
+        std::shared_ptr<DoorClient> client;
+        std::deque<consensus::Message> waiting;
+        bool is_under_way = false;
+    };
+    // Something that another server has said lately.
+    struct Sighting {
+        std::string address;
+        Instant at;
+    };
+
+    Result<void> load();
+    void carry_out(consensus::Ready ready);
+    void begin_again(const Failure& failure);
+    std::vector<Ordinal> recipients() const;
+    void enqueue(Ordinal to, const consensus::Message& message);
+    void send(Ordinal to);
+    void seek();
+    consensus::Reception meet(const consensus::Greeting& from, const std::string& seen_at);
+    void take_receipt(const Result<std::string>& answer, const std::string& address);
+    consensus::Greeting greeting() const;
+    consensus::OwnSide own_side() const;
+    bool may_be_a_copy() const;
+
+    const machine::Layout layout_;
+    const consensus::ServerName self_;
+    const ServerOptions options_;
+    const Hooks hooks_;
+    const std::uint64_t boot_;
+
+    std::optional<consensus::Participant> participant_;  // absent after a sync has failed
+    consensus::Contacts contacts_;
+    bool has_met_a_split_;
+    Sighting original_;
+    Sighting other_side_;
+
+    std::map<consensus::RequestId, Ended> requests_;
+    consensus::RequestId last_request_;
+    std::map<Ordinal, Outbox> outboxes_;
+    Timer wake_timer_;
+    Timer seek_timer_;
+    Tasks tasks_;
+};
+
+}  // namespace quorate::servers

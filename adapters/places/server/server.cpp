@@ -1,0 +1,280 @@
+#include "adapters/places/server/server.hpp"
+
+#include <malloc.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/machine/sockets.hpp"
+#include "adapters/pki/clients.hpp"
+#include "adapters/places/machine/client_env.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/places/server/agent_keeper.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/door.hpp"
+#include "adapters/places/server/server_place.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "adapters/servers/hosts_file.hpp"
+#include "core/rules/quorum.hpp"
+
+namespace quorate::servers {
+namespace {
+
+using PrintLine = std::function<void(const std::string&)>;
+
+constexpr Span tick_period = seconds(1);
+// A disk that fails does so every second.
+constexpr Span same_line_period = minutes(1);
+
+// sd_notify(3). Without systemd there is no such socket.
+void notify_systemd(const std::string& message) {
+    const char* path = std::getenv("NOTIFY_SOCKET");
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    if (path == nullptr) return;
+    const std::size_t size = std::string_view(path).copy(address.sun_path, sizeof address.sun_path);
+    if (address.sun_path[0] == '@') address.sun_path[0] = '\0';
+    const FileDescriptor sender(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    ::sendto(sender.get(), message.data(), message.size(), MSG_DONTWAIT,
+             reinterpret_cast<const sockaddr*>(&address),
+             static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size));
+}
+
+// Why this server cannot take part; empty: it can, or that is not known yet.
+std::string trouble_in(const consensus::ServerView& view) {
+    if (!view.original_at.empty())
+        return "this machine is a copy of the server that runs at " + view.original_at +
+               ", so its etcd is not started";
+    if (!view.split_from.empty())
+        return "the cluster is split from the server at " + view.split_from +
+               "; see quorate status";
+    if (view.missing.empty()) return "";
+    return "waits for a majority: " + std::to_string(view.answering.size()) + " of " +
+           std::to_string(view.state->servers.size()) + " servers can be reached";
+}
+
+class Server {
+  public:
+    Server(machine::Layout layout, LocalServer local, std::filesystem::path hosts_file,
+           PrintLine print_line)
+        : layout_(std::move(layout)),
+          hosts_file_(std::move(hosts_file)),
+          print_line_(std::move(print_line)),
+          local_(std::move(local)),
+          signals_(loop_, {SIGTERM, SIGINT, SIGHUP}),
+          tick_timer_(loop_),
+          replication_(loop_, layout_, local_,
+                       {[this] { follow(); }, [this] { removed(); }, printer()}),
+          door_(loop_, layout_, local_, replication_, {[this] { return serves_; }, printer()}),
+          keeper_(loop_, layout_, local_.self.replica,
+                  {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}) {}
+
+    Result<ServerEnd> run() {
+        QUORATE_TRY(follow_network());
+        QUORATE_TRY(door_.open());
+        QUORATE_TRY(replication_.start());
+        signals_.listen([this](int number) { signalled(number); });
+        tick();
+        loop_.run();
+
+        keeper_.kill();
+        door_.close();
+        replication_.stop();
+        return end_;
+    }
+
+  private:
+    PrintLine printer() {
+        return [this](const std::string& line) { print(line); };
+    }
+
+    void print(const std::string& line) {
+        const Instant now = clock::since_boot();
+        std::erase_if(printed_, [&](const auto& one) { return now >= one.second; });
+        if (printed_.emplace(line, now + same_line_period).second) print_line_(line);
+    }
+
+    void end_with(Result<ServerEnd> end) {
+        end_ = std::move(end);
+        loop_.stop();
+    }
+
+    void signalled(int number) {
+        if (number == SIGHUP) return is_stopping_ ? void() : end_with(ServerEnd::reload);
+        if (!std::exchange(is_stopping_, true)) print_line_("stopping; data is kept");
+        notify_systemd("STOPPING=1");
+        keeper_.stop([this] { end_with(ServerEnd::stopped); });
+    }
+
+    void removed() {
+        const auto marked = mark_as_removed(layout_);
+        if (marked) return end_with(ServerEnd::removed);
+        print(text_of(marked.error()));
+    }
+
+    void tick() {
+        if (is_marked_as_removed(layout_)) return end_with(ServerEnd::removed);
+        if (!present(layout_.server())) return lose_directory();
+        if (auto running = process::running_process(layout_.etcd_pid(local_.self.replica)))
+            etcd_ = std::move(running);
+        if (auto followed = follow_network(); !followed) print(text_of(followed.error()));
+        follow();
+        const std::string trouble = trouble_in(replication_.view());
+        if (std::exchange(trouble_, trouble) != trouble && !trouble.empty()) {
+            print_line_(trouble);
+            notify_systemd("STATUS=" + trouble);
+            voters_ = 0;
+        }
+        tick_timer_.set(tick_period, [this] { tick(); });
+    }
+
+    // No pid file names the etcd any more, and it would keep the ports from the next one.
+    void lose_directory() {
+        if (etcd_) etcd_->signal(SIGKILL);
+        end_with(
+            unavailable("has lost its files; when the server is started again, it joins with "
+                        "an empty directory",
+                        layout_.root()));
+    }
+
+    // The agent would issue the certificate too, but only within its period.
+    Result<void> follow_network() {
+        replication_.address_is(local_.self.replica, own_address(local_));
+        const auto names = certificate_names(layout_, local_);
+        if (names != certified_) QUORATE_TRY(ensure_certificates(layout_, local_));
+        certified_ = names;
+        return follow_addresses();
+    }
+
+    Result<void> follow_addresses() {
+        LocalServer now = local_;
+        now.addresses = replication_.contacts().addresses();
+        now.stands_alone = replication_.has_met_a_split();
+        if (now == local_ && has_followed_) return {};
+        QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
+        QUORATE_TRY(write_local_server(layout_, now));
+        QUORATE_TRY(remember_membership(layout_, now));
+        std::string urls;
+        for (const auto& [replica, address] : now.addresses)
+            urls += (urls.empty() ? "" : ",") + url_of(address, now.options.port_base);
+        QUORATE_TRY(machine::write_client_env(layout_, true, urls));
+        local_ = std::move(now);
+        has_followed_ = true;
+        return {};
+    }
+
+    Result<void> follow_state() {
+        const consensus::SharedState* state = replication_.state();
+        if (state == nullptr || copied_ == *state) return {};
+        const auto before = std::exchange(copied_, std::nullopt);
+        QUORATE_TRY(
+            copy_shared_state(*state, before ? &*before : nullptr, layout_, local_.options.etcd));
+        if (!before || before->files != state->files) {
+            QUORATE_TRY(ensure_certificates(layout_, local_));
+            QUORATE_TRY(remember_membership(layout_, local_));
+        }
+        copied_ = *state;
+        keeper_.start();
+        return {};
+    }
+
+    // After a failure, the next tick tries again.
+    void follow() {
+        if (!present(layout_.server())) return;
+        for (const Result<void>& followed : {follow_addresses(), follow_state()})
+            if (!followed) print(text_of(followed.error()));
+    }
+
+    void probed(const AgentKeeper::Service& service) {
+        serves_ = service.voter != MemberId{};
+        replication_.note_voter(service.voter);
+        if (!serves_ || service.voters == 0 ||
+            std::exchange(voters_, service.voters) == service.voters)
+            return;
+        const std::string line =
+            "server " + local_.options.name + " serves: " + tolerance_of(service.voters);
+        print_line_(line);
+        notify_systemd("READY=1\nSTATUS=" + line);
+    }
+
+    const machine::Layout layout_;
+    const std::filesystem::path hosts_file_;
+    const PrintLine print_line_;
+    LocalServer local_;  // as it is on the disk
+    bool has_followed_ = false;
+    std::optional<consensus::SharedState> copied_;
+    std::vector<std::string> certified_;
+    std::optional<process::RecordedProcess> etcd_;
+
+    std::map<std::string, Instant> printed_;  // until when each is not repeated
+    std::string trouble_;
+    std::uint32_t voters_ = 0;  // as last printed
+    bool serves_ = false;
+    bool is_stopping_ = false;
+    Result<ServerEnd> end_ = ServerEnd::stopped;
+
+    Loop loop_;
+    Signals signals_;
+    Timer tick_timer_;
+    Replication replication_;
+    Door door_;
+    AgentKeeper keeper_;
+};
+
+}  // namespace
+
+Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
+                             const PrintLine& print_line) {
+    ::mallopt(M_ARENA_MAX, 2);  // its threads mostly wait
+    QUORATE_TRY(machine::ensure_socket_directory(layout));
+    QUORATE_TRY(machine::end_leftover_agents(layout));
+    const LocalServer local = QUORATE_TRY(read_local_server(layout));
+    const ServerEnd end = QUORATE_TRY(Server(layout, local, hosts_file, print_line).run());
+    // An etcd may have outlived its agent, or the last server process.
+    if (end == ServerEnd::stopped) QUORATE_TRY(machine::end_leftovers(layout));
+    return end;
+}
+
+std::string own_address(const LocalServer& server) {
+    if (const std::string& given = advertised_address(server.options); !given.empty()) return given;
+    std::vector<std::string> targets;
+    for (const auto& [replica, address] : server.addresses)
+        if (replica != server.self.replica) targets.push_back(address);
+    // These are reserved for documentation, so they lead over the default route.
+    targets.insert(targets.end(), {"198.51.100.1", "2001:db8::1"});
+    const std::vector<std::string> own = interface_addresses();
+    for (const std::string& target : targets)
+        if (const std::string address = address_towards(target); !address.empty()) return address;
+    return own.empty() ? "127.0.0.1" : own.front();
+}
+
+Result<void> remember_membership(const machine::Layout& layout, const LocalServer& server) {
+    if (server.options.config_dir.empty()) return {};
+    Membership membership{server.options, QUORATE_TRY(read_file(layout.token())).value_or(""),
+                          mount_of(layout.root())};
+    // An upgrade may have named another etcd, and the former one would not be admitted.
+    if (const auto setup = machine::kept_setup(layout)) membership.options.etcd = setup->etcd;
+    std::vector<std::string>& doors = membership.options.doors;
+    for (const auto& [replica, address] : server.addresses) {
+        const std::string url = url_of(address, Ports(server.options.port_base).door);
+        if (replica != server.self.replica && std::ranges::count(doors, url) == 0)
+            doors.push_back(url);
+    }
+    if (read_membership(server.options.config_dir).value_or(std::nullopt) == membership) return {};
+    return write_membership(membership);
+}
+
+std::string tolerance_of(std::uint32_t voters) {
+    if (voters == 1) return "1 server.";
+    const std::string count = std::to_string(voters) + " servers. ";
+    if (voters == 2) return count + "Writes need both. With a third server, one may fail.";
+    const std::size_t spare = voters - quorum(voters);
+    return count + (spare == 1 ? "One" : std::to_string(spare)) + " may fail" +
+           (voters % 2 == 0 ? ", as with " + std::to_string(voters - 1) + "." : ".");
+}
+
+}  // namespace quorate::servers

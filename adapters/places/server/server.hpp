@@ -1,0 +1,40 @@
+// The process of `quorate server` on a machine that belongs to a cluster. It takes part in the
+// consensus, keeps the copies of the shared state and the hosts file current, and runs the agent.
+//
+//     quorate server ── quorate run (the agent) ── etcd
+//
+// etcd outlives both. The agent starts only once a majority of the servers has confirmed the state:
+// the copy on a disk that was rolled back would confirm that disk.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "adapters/base/result.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/servers/local_files.hpp"
+
+namespace quorate::servers {
+
+enum class ServerEnd {
+    stopped,  // by SIGTERM or SIGINT, with its etcd
+    reload,   // by SIGHUP; etcd keeps running
+    removed,  // the directory is marked (directory.hpp), and the agent has ended
+};
+
+// The caller holds the directory's lock, and has called use_as_hosts_file(). To be called on the
+// main thread.
+Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
+                             const std::function<void(const std::string&)>& print_line);
+
+// The address at which the other servers and clients are to reach this one.
+std::string own_address(const LocalServer& server);
+
+// Writes what this server needs to join again, if it has a directory for that.
+Result<void> remember_membership(const machine::Layout& layout, const LocalServer& server);
+
+// "3 servers. One may fail."
+std::string tolerance_of(std::uint32_t voters);
+
+}  // namespace quorate::servers

@@ -1,0 +1,129 @@
+#include "adapters/places/server/server_place.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+
+#include "adapters/agent/certificates.hpp"
+#include "adapters/machine/file_watch.hpp"
+#include "adapters/machine/sockets.hpp"
+#include "adapters/machine/store.hpp"
+#include "adapters/pki/clients.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/machine_place.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "adapters/servers/network.hpp"
+#include "adapters/servers/store.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate::servers {
+namespace {
+
+agent::Network network_of(const LocalServer& server) {
+    const std::string& bind = server.options.bind;
+    const Ports ports(server.options.port_base);
+    agent::Network network;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
+        const std::string host = host_name_of(replica);
+        network.members.push_back({"server-" + std::to_string(replica.value),
+                                   url_of(host, ports.peer), url_of(host, ports.client)});
+        network.agents.push_back(peer::TcpPort{host, ports.reports});
+    }
+    const std::string local = bind.empty() ? "127.0.0.1" : bind;
+    network.own_client_url = url_of(local, ports.client);
+    network.own_peer_url = url_of(local, ports.peer);
+    // For Go this address includes IPv6.
+    network.listen_client_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.client);
+    network.listen_peer_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.peer);
+    network.pages = with_port(local, ports.pages);
+    network.agent = peer::TcpPort{bind.empty() ? any_address() : bind, ports.reports};
+    network.by_name = true;
+    if (const std::string* own = server.addresses.find(server.self.replica))
+        network.public_client_url = url_of(*own, ports.client);
+    return network;
+}
+
+// The last step of a CA rotation ends the trust in the former CA. Each server must have left it by
+// then, and no command reaches the files of all.
+Result<void> leave_former_ca(const machine::Layout& layout) {
+    const std::vector<pki::Listed> listed = QUORATE_TRY(pki::list(layout.pki()));
+    const auto is_of_former_ca = [&](const pki::Listed& one) {
+        return one.file != "ca.crt" && one.signed_by != listed.front().fingerprint;
+    };
+    if (std::ranges::any_of(listed, is_of_former_ca)) QUORATE_TRY(pki::renew(layout.pki()));
+    return {};
+}
+
+}  // namespace
+
+std::vector<std::string> certificate_names(const machine::Layout& layout,
+                                           const LocalServer& server) {
+    const ServerOptions& options = server.options;
+    std::vector<std::string> names = agent::loopback_names;
+    names.insert(names.end(), {"::1", host_name_of(server.self.replica), options.name, options.bind,
+                               options.advertise});
+    if (options.bind.empty()) std::ranges::move(interface_addresses(), std::back_inserter(names));
+    std::ranges::copy(options.tls_names, std::back_inserter(names));
+    std::istringstream shared(read_file(layout.tls_names()).value_or(std::nullopt).value_or(""));
+    names.insert(names.end(), std::istream_iterator<std::string>(shared), {});
+
+    std::erase(names, "");
+    std::ranges::sort(names);
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    return names;
+}
+
+Result<void> ensure_certificates(const machine::Layout& layout, const LocalServer& server) {
+    QUORATE_TRY(leave_former_ca(layout));
+    return agent::certificates_of(layout.pki(), certificate_names(layout, server),
+                                  server.self.replica)
+        .renew();
+}
+
+Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& layout) {
+    QUORATE_TRY(check_socket_directory(layout));
+    const LocalServer server = QUORATE_TRY(read_local_server(layout));
+    const Ordinal self = server.self.replica;
+    agent::AgentConfig config = QUORATE_TRY(
+        starting_config(layout, self, machine::Seal(), [layout](const machine::FileChange& change) {
+            return change_shared_files(layout, change);
+        }));
+    config.network = network_of(server);
+    config.network.machine_is_away = [layout](Ordinal replica) {
+        const auto view = ask_view(layout);
+        return view && std::ranges::count(view->answering, replica) == 0;
+    };
+    if (!config.restore.begins_with.empty())
+        config.restore.begins_with = "restore of the data that the cluster begins with";
+    if (config.restore.request) config.restore.request->title = config.restore.begins_with;
+    config.desired_wait = Span{};  // stop_terms() reads a copy, which is always there
+    config.certificates = agent::certificates_of(layout.pki(), {}, self);
+    config.certificates->renew = [layout, server] { return ensure_certificates(layout, server); };
+    // Every agent asks for this after each start, and all but the first would need no round.
+    config.generation.discard = [layout, discard = config.generation.discard](OperationId id) {
+        if (read_generation(layout, id)) discard(id);
+    };
+    return std::make_unique<ServerPlace>(layout, std::move(config));
+}
+
+ServerPlace::ServerPlace(machine::Layout layout, agent::AgentConfig config)
+    : layout_(std::move(layout)),
+      config_(std::move(config)),
+      store_(std::make_shared<ServerStore>(layout_, config_.self)),
+      copies_(std::make_shared<machine::FileStore>(layout_, config_.self)) {}
+
+agent::AgentResult ServerPlace::finish(agent::AgentResult ended) {
+    if (ended) forget_starts(layout_, config_.generation.id, config_.self);
+    return ended;
+}
+
+std::unique_ptr<StoreWatch> ServerPlace::watch(Loop& loop) const {
+    return std::make_unique<machine::FileWatch>(loop, copies_, layout_.cluster());
+}
+
+// A machine that shuts down cannot wait for the other servers.
+Result<StopTerms> ServerPlace::stop_terms() {
+    return StopTerms{StopTiming::now, QUORATE_TRY(copies_->desired())};
+}
+
+}  // namespace quorate::servers

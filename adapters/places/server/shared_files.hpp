@@ -1,0 +1,35 @@
+// The files that all servers of a cluster have in common: its settings and their generations, its
+// CA, name and token, and the settings, credentials and signing key of its backup.
+//
+// They are part of the state that the servers agree on. Each server keeps a copy in its directory,
+// under the same paths as `quorate up`, so all code that reads them works in both places. Code that
+// changes them gets a temporary directory with the newest ones, and its result is written by
+// compare-and-swap.
+#pragma once
+
+#include <string>
+
+#include "adapters/machine/layout.hpp"
+#include "core/consensus/proposal.hpp"
+
+namespace quorate::servers {
+
+// Refused: together they are too large.
+Result<consensus::SharedFiles> collect_shared_files(const machine::Layout& layout);
+
+// Makes the directory hold exactly these shared files, and writes only those that differ.
+// `own_etcd`: for settings that name no etcd, or none that this machine has; empty: they stay.
+Result<void> copy_shared_files(const consensus::SharedFiles& files, const machine::Layout& layout,
+                               const std::string& own_etcd);
+
+// The shared files, the desired replicas and the record. The last copy is not synced, so it counts
+// only after a call in this life of the machine. `before`: what was copied last; null: nothing.
+Result<void> copy_shared_state(const consensus::SharedState& state,
+                               const consensus::SharedState* before, const machine::Layout& layout,
+                               const std::string& own_etcd);
+
+// Through the server of this directory, whose copies are current when it returns. Unavailable: that
+// server does not run, or has no majority.
+Result<void> change_shared_files(const machine::Layout& layout, const machine::FileChange& change);
+
+}  // namespace quorate::servers

@@ -1,0 +1,132 @@
+#include "adapters/servers/calls.hpp"
+
+#include <openssl/ssl.h>
+
+#include "adapters/base/warn.hpp"
+#include "core/wire/consensus.hpp"
+
+namespace quorate::servers {
+namespace {
+
+// The server syncs on the thread that answers.
+constexpr Span local_margin = seconds(3);
+constexpr std::size_t refusal_size_max = 1'000;
+
+constexpr unsigned status_refused = 409;
+constexpr unsigned status_unavailable = 503;
+constexpr unsigned status_unknown = 504;
+
+Result<std::string> answer_in(Result<http::Response> response, const std::string& where) {
+    if (!response)
+        return tl::unexpected(Failure{response.error().kind, response.error().what, where});
+    if (response->status == 200) return std::move(response->body);
+    const std::string text = without_line_ends(response->body.substr(0, refusal_size_max));
+    if (response->status == status_refused) return refused(text, where);
+    if (response->status == status_unknown) return unknown(text, where);
+    return unavailable(text, where);
+}
+
+http::Request post_to(const std::string& url, std::string body) {
+    http::Request request{url, {"Expect:"}, std::move(body)};  // saves a round trip
+    request.method = "POST";
+    return request;
+}
+
+template <class Reply>
+Result<Reply> ask_here(const machine::Layout& layout, const consensus::Packet& packet,
+                       Span deadline) {
+    http::Request request = post_to("http://localhost/", wire::encode(packet));
+    request.socket = layout.server_socket();
+    const std::string bytes = QUORATE_TRY(
+        answer_in(http::fetch(request, deadline + local_margin), request.socket.string()));
+    if (auto reply = wire::decode_body<Reply>(bytes)) return std::move(*reply);
+    return unknown("the server runs another release of Quorate; send it SIGHUP to reload it",
+                   request.socket);
+}
+
+}  // namespace
+
+Result<consensus::ChangeReply> ask_change(const machine::Layout& layout, consensus::Change change,
+                                          Span within) {
+    return ask_here<consensus::ChangeReply>(
+        layout, {consensus::ChangeRequest{std::move(change), within}}, within);
+}
+
+Result<consensus::SharedState> state_after(const consensus::ChangeReply& reply) {
+    if (const auto* unclear = std::get_if<Unknown>(&reply.outcome))
+        return unknown(unclear->text, "");
+    if (const auto* no = std::get_if<Refused>(&reply.outcome))
+        return no->refusal == Refusal::not_reachable ? unavailable(no->text, "")
+                                                     : refused(no->text, "");
+    if (!reply.state) return unknown("the server has lost its state", "");
+    return *reply.state;
+}
+
+Result<consensus::SharedState> make_change(const machine::Layout& layout, consensus::Change change,
+                                           Span within) {
+    return state_after(QUORATE_TRY(ask_change(layout, std::move(change), within)));
+}
+
+Result<consensus::ServerView> ask_view(const machine::Layout& layout,
+                                       const consensus::ViewRequest& request) {
+    return ask_here<consensus::ServerView>(layout, {request}, Span{});
+}
+
+http::Page page_of(const Result<std::string>& answer) {
+    if (answer) return {200, *answer, "application/octet-stream"};
+    const FailureKind kind = answer.error().kind;
+    return {kind == FailureKind::refused   ? status_refused
+            : kind == FailureKind::unknown ? status_unknown
+                                           : status_unavailable,
+            answer.error().what};
+}
+
+peer::Files certificate_files(const machine::Layout& layout, Ordinal self) {
+    const std::string name = "agent-" + std::to_string(self.value);
+    return {layout.pki() / "ca.crt", layout.pki() / (name + ".crt"),
+            layout.pki() / (name + ".key")};
+}
+
+bool is_server_of_cluster(const peer::Shown& shown) {
+    return !shown.distrust && peer::agent_named(shown.names);
+}
+
+DoorClient::DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer)
+    : pem_(certificate_files(layout, self), peer::End::client),
+      judge_{[peer](const peer::Shown& shown) {
+          return is_server_of_cluster(shown) && (!peer || peer::agent_named(shown.names) == peer);
+      }} {}
+
+Result<std::string> DoorClient::post(const DoorUrl& door, std::string_view path, std::string body,
+                                     Span deadline, std::size_t answer_max) {
+    // An open connection still uses the old files.
+    if (QUORATE_TRY(pem_.refresh())) http_ = http::Client();
+    const std::string url = url_of(door.host, door.port);
+    http::Request request = post_to(url + std::string(path), std::move(body));
+    request.secure = [this](ssl_ctx_st* context) { equip(context, pem_.get(), judge_); };
+    request.body_max = answer_max;
+    return answer_in(http_.fetch(request, deadline), url);
+}
+
+Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,
+                                     Span deadline) {
+    const peer::Judge judge{is_server_of_cluster};
+    const std::string url = url_of(door.host, door.port);
+    http::Request request = post_to(url + std::string(join_path), std::move(body));
+    request.body_max = packet_size_max;
+    request.secure = [&](ssl_ctx_st* context) {
+        equip(context, {cas, "", ""}, judge);
+        if (cas.empty())
+            SSL_CTX_set_cert_verify_callback(
+                context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+    };
+    return answer_in(http::fetch(request, deadline), url);
+}
+
+std::shared_ptr<ssl_ctx_st> door_context(const peer::Pem& pem, const peer::Judge& judge) {
+    auto context = server_context(pem, judge);
+    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    return context;
+}
+
+}  // namespace quorate::servers

@@ -1,0 +1,84 @@
+// Calls to a server process: to the one of this machine on its unix socket, and to that of another
+// machine at its door. Each blocks until its answer or its deadline.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "adapters/http/client.hpp"
+#include "adapters/http/server.hpp"
+#include "adapters/machine/layout.hpp"
+#include "adapters/peer/wire.hpp"
+#include "adapters/servers/network.hpp"
+#include "core/consensus/protocol.hpp"
+
+namespace quorate::servers {
+
+// The size of all shared files together. A message holds them once, and a letter eight messages.
+inline constexpr std::size_t shared_files_size_max = 48 << 10;
+inline constexpr std::size_t letter_messages_max = 8;
+inline constexpr std::size_t packet_size_max = 512 << 10;
+
+// ---- on this machine
+
+// Two rounds on slow disks. An agent expects no call of its store to take longer.
+inline constexpr Span change_deadline = seconds(5);
+
+// Unavailable: the server does not run. Unknown: the change may take effect.
+Result<consensus::ChangeReply> ask_change(const machine::Layout& layout, consensus::Change change,
+                                          Span within = change_deadline);
+// The state after the change. Unavailable also: no majority of the servers answers.
+Result<consensus::SharedState> state_after(const consensus::ChangeReply& reply);
+Result<consensus::SharedState> make_change(const machine::Layout& layout, consensus::Change change,
+                                           Span within = change_deadline);
+Result<consensus::ServerView> ask_view(const machine::Layout& layout,
+                                       const consensus::ViewRequest& request = {});
+
+// ---- at a door
+
+// Anybody may post to the first path, and only a server of the cluster to the others.
+inline constexpr std::string_view join_path = "/join";  // a Proven Hello or JoinRequest
+inline constexpr std::string_view letter_path = "/letter";
+inline constexpr std::string_view ping_path = "/ping";
+// These are passed on to the agent there (adapters/api/client.hpp).
+inline constexpr std::string_view status_path = "/agent/status";
+inline constexpr std::string_view request_path = "/agent/request";
+inline constexpr std::string_view cancel_path = "/agent/cancel";  // the id, in decimal
+inline constexpr std::string_view recovery_plan_path = "/agent/recovery-plan";
+inline constexpr std::string_view approve_path = "/agent/approve";  // the plan's token
+// These read the volume there.
+inline constexpr std::string_view journal_path = "/volume/journal";    // as it is exported
+inline constexpr std::string_view etcd_log_path = "/volume/etcd-log";  // how many lines
+
+// A failure keeps its kind on the way.
+http::Page page_of(const Result<std::string>& answer);
+
+peer::Files certificate_files(const machine::Layout& layout, Ordinal self);
+
+// Keeps its connection between calls. May be used from any thread, one call at a time.
+class DoorClient {
+  public:
+    // `peer`: the replica that must answer; absent: any server of the cluster may.
+    DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer);
+
+    // Unavailable also: another machine is at that address.
+    Result<std::string> post(const DoorUrl& door, std::string_view path, std::string body,
+                             Span deadline, std::size_t answer_max = packet_size_max);
+
+  private:
+    peer::CurrentPem pem_;
+    const peer::Judge judge_;
+    http::Client http_;
+};
+
+// For a machine that has no certificate yet. `cas`: PEM; empty: any machine may answer.
+Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,
+                                     Span deadline);
+
+// A door shows its certificate to all, and checks that of a caller only if the caller has one.
+// `judge` must outlive the result.
+std::shared_ptr<ssl_ctx_st> door_context(const peer::Pem& pem, const peer::Judge& judge);
+bool is_server_of_cluster(const peer::Shown& shown);
+
+}  // namespace quorate::servers

@@ -1,0 +1,24 @@
+// etcd's member list cannot change without a quorum, so it holds names that never change. A server
+// keeps their addresses in a hosts file, which it and its children see as /etc/hosts. Go reads that
+// file again within five seconds, so a running etcd finds a peer that has moved.
+#pragma once
+
+#include <filesystem>
+
+#include "adapters/base/result.hpp"
+#include "core/consensus/contacts.hpp"
+
+namespace quorate::servers {
+
+// Refused: use_as_hosts_file() would fail. Changes nothing.
+Result<void> check_hosts_file_can_be_used(const std::filesystem::path& file);
+
+// Unless `file` is /etc/hosts already, gives it the content of that, and mounts it there for this
+// process and its later children alone. The process must have only one thread.
+Result<void> use_as_hosts_file(const std::filesystem::path& file);
+
+// Replaces the lines of an earlier call, and keeps all others. It writes in place, because a mount
+// stays with the former file when that is replaced.
+Result<void> write_hosts(const std::filesystem::path& file, const consensus::Addresses& addresses);
+
+}  // namespace quorate::servers

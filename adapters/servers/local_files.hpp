@@ -1,0 +1,68 @@
+// What a server keeps for itself, and shares with no other:
+//
+//     D/cluster/server.json    its name, its options, and where the others were
+//     D/cluster/acceptor       its part in the consensus
+//     CONFIG/server.json       outside of D: how to join again when D is empty
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/base/result.hpp"
+#include "adapters/machine/layout.hpp"
+#include "core/consensus/contacts.hpp"
+
+namespace quorate::servers {
+
+// They may differ between the servers. Each stays as it is until a person gives it again.
+struct ServerOptions {
+    std::string name;
+    std::string bind;       // empty: all interfaces
+    std::string advertise;  // empty: `bind`, or else the address that the others see
+    std::vector<std::string> tls_names;
+    std::string etcd;                // absolute
+    std::vector<std::string> doors;  // https://HOST:PORT of other servers
+    std::string config_dir;          // empty: it has none
+    std::uint16_t port_base = 0;
+    bool operator==(const ServerOptions&) const = default;
+};
+
+// As in a Greeting.
+inline const std::string& advertised_address(const ServerOptions& options) {
+    return options.advertise.empty() ? options.bind : options.advertise;
+}
+
+struct LocalServer {
+    consensus::ServerName self;
+    ServerOptions options;
+    consensus::Addresses addresses = {};
+    bool stands_alone = false;  // it has once met the other side of a split
+    bool operator==(const LocalServer&) const = default;
+};
+
+Result<LocalServer> read_local_server(const machine::Layout& layout);
+Result<void> write_local_server(const machine::Layout& layout, const LocalServer& server);
+
+// nullopt: the file is missing or damaged, so the server needs a new acceptor. Refused: a newer
+// release has written it.
+Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& layout);
+Result<void> write_acceptor(const machine::Layout& layout, const consensus::Acceptor& acceptor);
+
+struct Membership {
+    ServerOptions options;  // its doors include the addresses of all other servers
+    std::string token;      // the long-lived one
+    std::string mount;      // mount_of() the server's directory
+    bool operator==(const Membership&) const = default;
+};
+
+// nullopt: there is none, or `config_dir` is empty.
+Result<std::optional<Membership>> read_membership(const std::filesystem::path& config_dir);
+Result<void> write_membership(const Membership& membership);
+Result<void> forget_membership(const std::filesystem::path& config_dir);
+
+// Where the file system of this path, which need not exist, is mounted.
+std::filesystem::path mount_of(std::filesystem::path path);
+
+}  // namespace quorate::servers

@@ -1,0 +1,80 @@
+#include "core/consensus/contacts.hpp"
+
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.hpp"
+
+namespace quorate::consensus {
+namespace {
+
+bool is_split_from(const Greeting& from, const OwnSide& own) {
+    return from.takeovers > own.takeovers && own.stands_alone;
+}
+
+}  // namespace
+
+Contacts::Contacts(Ordinal self, Addresses remembered, Instant now)
+    : self_(self), started_at_(now), addresses_(std::move(remembered)) {}
+
+Addresses Contacts::working_addresses(Instant now) const {
+    Addresses working;
+    for (const auto& [replica, address] : addresses_)
+        if (answers(replica, now)) working[replica] = address;
+    return working;
+}
+
+bool Contacts::answers(Ordinal replica, Instant now) const {
+    return contacts_.contains(replica) && silence_of(replica, now) < silent_after;
+}
+
+Span Contacts::silence_of(Ordinal replica, Instant now) const {
+    const Contact* contact = contacts_.find(replica);
+    return now - (contact == nullptr ? started_at_ : contact->greeted_at);
+}
+
+Reception Contacts::meet(const Greeting& from, const std::string& seen_at, const OwnSide& own,
+                         Instant now) {
+    if (is_split_from(from, own)) return Reception::split;
+    if (own.state != nullptr && from.takeovers <= own.takeovers &&
+        was_removed(*own.state, from.server))
+        return Reception::removed;
+    const Ordinal replica = from.server.replica;
+    if (replica == self_) return Reception::duplicate;
+
+    const std::string& address = from.address.empty() ? seen_at : from.address;
+    const bool answered = answers(replica, now);
+    Contact& contact = contacts_[replica];
+    const bool is_elsewhere = addresses_[replica] != address;
+    const bool is_other_process = contact.boot != from.boot;
+    if (answered && is_other_process && is_elsewhere && from.server.admission <= contact.admission)
+        return Reception::duplicate;
+    // A machine may have several addresses. The one that works is kept.
+    if (!is_elsewhere || is_other_process || now >= contact.address_worked_at + silent_after) {
+        addresses_[replica] = address;
+        contact.address_worked_at = now;
+    }
+    contact = {from.boot, from.server.admission, now, contact.address_worked_at};
+    return Reception::welcome;
+}
+
+void Contacts::learn_addresses(const Addresses& working_for_another, Instant now) {
+    for (const auto& [replica, address] : working_for_another)
+        if (replica != self_ && replica.value < limits::replicas_max && !answers(replica, now))
+            addresses_[replica] = address;
+}
+
+void Contacts::forget_unlisted(const SharedState& state, Instant now) {
+    std::vector<Ordinal> unlisted;
+    for (const auto& [replica, address] : addresses_)
+        if (replica != self_ && !state.servers.contains(replica) && !answers(replica, now))
+            unlisted.push_back(replica);
+    for (const Ordinal replica : unlisted)
+        addresses_.erase(replica);
+}
+
+bool removal_counts(const Greeting& by, const OwnSide& own) {
+    return by.takeovers >= own.takeovers && !is_split_from(by, own);
+}
+
+}  // namespace quorate::consensus

@@ -1,0 +1,79 @@
+// What one server knows of the others: where each is, and whether it takes part in the same
+// consensus. An address is no identity. It is learned from a caller that proves to be that server,
+// and passed on, so one known address is enough to find all servers again.
+//
+// Instants come from a clock that never jumps.
+#pragma once
+
+#include <string>
+
+#include "core/base/small_map.hpp"
+#include "core/consensus/participant.hpp"
+#include "core/consensus/roster.hpp"
+
+namespace quorate::consensus {
+
+using Addresses = SmallMap<Ordinal, std::string>;  // IP addresses
+
+// It comes with everything that a server sends to another.
+struct Greeting {
+    ServerName server;
+    std::uint64_t boot = 0;       // random for each life of its process
+    std::uint64_t takeovers = 0;  // of the proposal that it has accepted
+    std::string address;          // at which it wants to be reached; empty: where this comes from
+};
+
+// Only the messages of a server that is welcome may reach the Participant.
+enum class Reception : std::uint8_t {
+    welcome,
+    removed,    // it must stop, and set its data aside
+    duplicate,  // it runs on another machine too, and two acceptors must never share a name
+    split,      // a person has given this server up, but it has a quorum of its own
+};
+
+// The state of the server that receives a greeting.
+struct OwnSide {
+    const SharedState* state = nullptr;  // Participant::state()
+    std::uint64_t takeovers = 0;
+    // It has a quorum without the sender's side, or had one when they first met. Its etcd may have
+    // acknowledged writes that the other side lacks, so only a person can choose.
+    bool stands_alone = false;
+};
+
+class Contacts {
+  public:
+    Contacts(Ordinal self, Addresses remembered, Instant now);
+
+    const Addresses& addresses() const { return addresses_; }  // the own one too
+    Addresses working_addresses(Instant now) const;
+    bool answers(Ordinal replica, Instant now) const;
+    // Since its last welcome greeting, or else since this server has started.
+    Span silence_of(Ordinal replica, Instant now) const;
+
+    // `seen_at`: the other end of the connection.
+    Reception meet(const Greeting& from, const std::string& seen_at, const OwnSide& own,
+                   Instant now);
+    // Takes the addresses of those servers that do not answer here.
+    void learn_addresses(const Addresses& working_for_another, Instant now);
+    void own_address_is(const std::string& address) { addresses_[self_] = address; }
+    void forget_unlisted(const SharedState& state, Instant now);
+
+  private:
+    struct Contact {
+        std::uint64_t boot = 0;
+        std::uint64_t admission = 0;
+        Instant greeted_at;
+        Instant address_worked_at;
+    };
+
+    Ordinal self_;
+    Instant started_at_;
+    Addresses addresses_;
+    SmallMap<Ordinal, Contact> contacts_;
+};
+
+// Whether a server acts on the answer that it is removed. A side that was given up may have
+// removed it since, and has no say.
+bool removal_counts(const Greeting& by, const OwnSide& own);
+
+}  // namespace quorate::consensus

@@ -1,0 +1,30 @@
+// What servers send and store, as bytes. Unknown fields are refused: a server that dropped them
+// would propose a state without them.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "core/consensus/protocol.hpp"
+#include "core/wire/error.hpp"
+
+namespace quorate::wire {
+
+std::string encode(const consensus::Packet& packet);
+std::optional<consensus::Packet> decode_packet(std::string_view bytes);
+
+// nullopt also for a packet with another body.
+template <class Body>
+std::optional<Body> decode_body(std::string_view bytes) {
+    auto packet = decode_packet(bytes);
+    Body* body = packet ? std::get_if<Body>(&packet->body) : nullptr;
+    return body == nullptr ? std::nullopt : std::optional(std::move(*body));
+}
+
+std::string encode(const consensus::Acceptor& acceptor);
+std::variant<consensus::Acceptor, WireError> decode_acceptor(std::string_view bytes);
+
+}  // namespace quorate::wire

@@ -1,0 +1,239 @@
+#include "tools/quorate/remote/server.hpp"
+
+#include <algorithm>
+
+#include "adapters/base/scratch.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "tools/quorate/remote/logs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span download_deadline = minutes(5);
+// Journals are limited by a setting, whose default is 64 MiB.
+constexpr std::size_t download_size_max = std::size_t{1} << 30;
+
+class ServerLogs final : public Logs {
+  public:
+    ServerLogs(const ServerRemote& remote, std::unique_ptr<Logs> local)
+        : remote_(remote), local_(std::move(local)) {}
+
+    std::string title() const override { return cluster_name(remote_.layout()); }
+
+    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
+        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
+        const Scratch copies(scratch_path(workplace_of(remote_), "journals"));
+        // On a full disk the own journal can still be read.
+        static_cast<void>(make_directory(copies.path()).has_value());
+        return ask_each<ReplicaDecisions>(
+            replicas, [&](Ordinal replica) -> Result<ReplicaDecisions> {
+                const auto copy = copies.path() / std::to_string(replica.value);
+                return read_decisions(QUORATE_TRY(journal(replica, copy)), replica, query);
+            });
+    }
+
+    Result<std::filesystem::path> journal(Ordinal replica,
+                                          const std::filesystem::path& copy) const override {
+        if (remote_.is_here(replica)) return local_->journal(replica, copy);
+        const std::string bytes = QUORATE_TRY(download(replica, servers::journal_path, ""));
+        QUORATE_TRY(replace_file(copy, bytes));
+        return copy;
+    }
+
+    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
+        if (remote_.is_here(replica)) return local_->etcd_log(replica, lines);
+        return download(replica, servers::etcd_log_path, std::to_string(lines));
+    }
+
+  private:
+    // The first call finds out soon that a server is off.
+    Result<std::string> download(Ordinal replica, std::string_view path, std::string body) const {
+        QUORATE_TRY(remote_.post(replica, servers::ping_path, "", ask_deadline));
+        return remote_.post(replica, path, std::move(body), download_deadline, download_size_max);
+    }
+
+    const ServerRemote& remote_;
+    const std::unique_ptr<Logs> local_;
+};
+
+bool is_reached(const consensus::ServerView& view, Ordinal replica) {
+    return std::ranges::count(view.answering, replica) > 0;
+}
+
+void name_silent_server(Finding& problem, const consensus::ServerView& view) {
+    const Ordinal replica = problem.replica.value_or(no_replica);
+    const consensus::ListedServer* server = view.state->servers.find(replica);
+    if (problem.topic != Topic::agent || server == nullptr) return;
+    if (is_reached(view, replica)) {
+        problem.what = "the agent of server " + server->name + " does not answer";
+        if (!view.is_confirmed) problem.doing = "starts it once a majority of the servers answers";
+        return;
+    }
+    const std::string* address = view.addresses.find(replica);
+    problem.what = "server " + server->name + " does not answer" +
+                   (address == nullptr ? "" : " at " + *address);
+    problem.doing = "keeps calling it";
+    problem.next_step = {"start it, or repair its network"};
+    if (!view.missing.empty()) return;
+    problem.next_step.advice += "; if it is lost for good";
+    problem.next_step.action = agent::verb_action({"server", "remove", server->name});
+}
+
+// The last problem is the one to deal with first.
+std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
+    const StepAction leave_alone = agent::verb_action({"server", "leave", "--alone"});
+    if (!view.original_at.empty())
+        return Finding{Topic::quorum,
+                       {},
+                       {},
+                       "this machine is a copy of the server that runs at " + view.original_at,
+                       "starts no etcd here",
+                       {"stop the other machine; or set the data of this one aside", leave_alone}};
+    if (!view.split_from.empty())
+        return Finding{Topic::quorum,
+                       {},
+                       {},
+                       "the cluster is split: servers that were given up have kept a majority of "
+                       "their own. The server at " +
+                           view.split_from + " is on the other side",
+                       "stops neither side, since each may have writes that the other lacks",
+                       {"choose the side to keep. On each server of the other side, run this, and "
+                        "then join again",
+                        leave_alone}};
+    if (view.missing.empty()) return std::nullopt;
+    return Finding{
+        Topic::quorum,
+        {},
+        {},
+        "no majority of the servers answers; missing: " +
+            names_of_servers(*view.state, view.missing),
+        "keeps all data; no etcd is started, and no member is replaced",
+        {"bring them back. After a change of addresses, give the new address of one server to the "
+         "others with --server. Only if they are lost for good",
+         agent::verb_action(
+             {"server", "give-up", names_of_servers(*view.state, view.missing, " ")})}};
+}
+
+}  // namespace
+
+ServerRemote::ServerRemote(const machine::Layout& layout)
+    : MachineRemote(layout),
+      local_(servers::read_local_server(layout).value_or(servers::LocalServer{})) {
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        doors_[replica] =
+            std::make_unique<servers::DoorClient>(layout, local_.self.replica, replica);
+}
+
+Result<void> ServerRemote::change_shared_files(const machine::FileChange& change) const {
+    QUORATE_TRY(check_running());
+    return servers::change_shared_files(layout(), change);
+}
+
+std::vector<Replica> ServerRemote::replicas() const {
+    const auto view = servers::ask_view(layout());
+    if (!view || !view->state) return {{local_.self.replica, "server " + local_.options.name}};
+    std::vector<Replica> all;
+    for (const auto& [replica, server] : view->state->servers)
+        all.push_back({replica, "server " + server.name});
+    return all;
+}
+
+Result<std::string> ServerRemote::post(Ordinal replica, std::string_view path, std::string body,
+                                       Span deadline, std::size_t answer_max) const {
+    const servers::LocalServer now = QUORATE_TRY(servers::read_local_server(layout()));
+    const std::string* address = now.addresses.find(replica);
+    if (address == nullptr) return unavailable("its address is not known", named({replica}));
+    return doors_.at(replica)->post({*address, servers::Ports(now.options.port_base).door}, path,
+                                    std::move(body), deadline, answer_max);
+}
+
+std::vector<AgentStatus> ServerRemote::ask_agents() {
+    const auto view = servers::ask_view(layout());
+    const auto ask = [&](Ordinal replica) -> Result<std::string> {
+        if (is_here(replica)) return api::Client(layout().socket(replica)).status(ask_deadline);
+        // The other side of a split has another cluster by now.
+        if (view && !view->split_from.empty()) return unavailable("is not asked", "");
+        return post(replica, servers::status_path, "", ask_deadline);
+    };
+    std::vector<AgentStatus> answers;
+    for (const auto& [replica, answer] : ask_each<std::string>(replicas(), ask))
+        if (auto status = agent::status_in(answer.value_or("")))
+            answers.push_back(std::move(*status));
+    return answers;
+}
+
+Result<ClusterStatus> ServerRemote::status() {
+    const std::vector<AgentStatus> answers = ask_agents();
+    const auto view = servers::ask_view(layout());
+    // The server may be starting, or reloading.
+    if (!view || !view->state)
+        return cluster_status(layout(), {.agents = {local_.self.replica}}, answers);
+
+    const consensus::SharedState& state = *view->state;
+    agent::Known known{state.desired.size(), state.lease.holder, state.record};
+    known.vacant = state.desired.vacant;
+    for (const auto& [replica, server] : state.servers)
+        known.agents.push_back(replica);
+    ClusterStatus status = cluster_status(layout(), known, answers);
+    // Only etcd and the agents can resolve the names of the member list.
+    for (MemberReport& member : status.members) {
+        if (const auto* server = state.servers.find(member.ordinal)) member.name = server->name;
+        const std::string* address = view->addresses.find(member.ordinal);
+        member.client_url =
+            address == nullptr ? "" : servers::url_of(*address, local_.options.port_base);
+    }
+    for (Finding& problem : status.problems)
+        name_silent_server(problem, *view);
+    if (const auto problem = problem_of_servers(*view)) {
+        // The agents' advice needs a record that can be written.
+        std::erase_if(status.problems,
+                      [](const Finding& one) { return one.topic == Topic::quorum; });
+        status.problems.push_back(*problem);
+        status.parked.reset();
+        status.quorum_lost = std::ranges::none_of(status.members, agent::serves_clients);
+        status.phase = status.quorum_lost ? agent::Phase::quorum_lost : agent::Phase::degraded;
+    }
+    return status;
+}
+
+Result<std::string> ServerRemote::request(Ordinal agent, const std::string& operation) const {
+    if (is_here(agent)) return MachineRemote::request(agent, operation);
+    return post(agent, servers::request_path, operation, request_deadline);
+}
+
+Result<std::string> ServerRemote::cancel(Ordinal agent, OperationId operation) const {
+    if (is_here(agent)) return MachineRemote::cancel(agent, operation);
+    return post(agent, servers::cancel_path, std::to_string(operation.value), request_deadline);
+}
+
+Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
+    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view)) {
+        const Finding problem = *problem_of_servers(*view);
+        return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
+    }
+    if (is_here(agent)) return MachineRemote::recovery_plan(agent);
+    return post(agent, servers::recovery_plan_path, "", ask_deadline * 2);
+}
+
+Result<void> ServerRemote::approve_recovery(Ordinal agent, const std::string& token) const {
+    if (is_here(agent)) return MachineRemote::approve_recovery(agent, token);
+    QUORATE_TRY(post(agent, servers::approve_path, token, ask_deadline * 2));
+    return {};
+}
+
+std::unique_ptr<Logs> ServerRemote::logs() const {
+    return std::make_unique<ServerLogs>(*this, MachineRemote::logs());
+}
+
+std::string names_of_servers(const consensus::SharedState& state,
+                             const std::vector<Ordinal>& replicas, const char* separator) {
+    std::string text;
+    for (const Ordinal replica : replicas) {
+        const consensus::ListedServer* server = state.servers.find(replica);
+        text += (text.empty() ? "" : separator) +
+                (server == nullptr ? std::to_string(replica.value) : server->name);
+    }
+    return text;
+}
+
+}  // namespace quorate::cli

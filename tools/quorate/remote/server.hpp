@@ -1,0 +1,44 @@
+// The cluster of the server that has this directory. The replica of that server is reached as on
+// one machine, and each other one through the door of its server.
+#pragma once
+
+#include <map>
+
+#include "adapters/servers/calls.hpp"
+#include "adapters/servers/local_files.hpp"
+#include "tools/quorate/remote/machine.hpp"
+
+namespace quorate::cli {
+
+class ServerRemote final : public MachineRemote {
+  public:
+    explicit ServerRemote(const machine::Layout& layout);
+
+    bool is_here(Ordinal replica) const override { return replica == local_.self.replica; }
+    std::vector<AgentStatus> ask_agents() override;
+    Result<void> change_shared_files(const machine::FileChange& change) const override;
+
+    // Only this one while its server does not run.
+    std::vector<Replica> replicas() const override;
+    Result<ClusterStatus> status() override;
+    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
+    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
+    Result<std::string> recovery_plan(Ordinal agent) const override;
+    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
+    std::unique_ptr<Logs> logs() const override;
+
+    // To the server of another replica. Several threads may call, each for its own replica.
+    Result<std::string> post(Ordinal replica, std::string_view path, std::string body,
+                             Span deadline,
+                             std::size_t answer_max = servers::packet_size_max) const;
+
+  private:
+    const servers::LocalServer local_;
+    std::map<Ordinal, std::unique_ptr<servers::DoorClient>> doors_;
+};
+
+// Such as "b and c"; a replica that is not listed is named by its ordinal.
+std::string names_of_servers(const consensus::SharedState& state,
+                             const std::vector<Ordinal>& replicas, const char* separator = " and ");
+
+}  // namespace quorate::cli

@@ -1,0 +1,280 @@
+#include "tools/quorate/server/install.hpp"
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <iostream>
+
+#include "adapters/base/spawn.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/server.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/server/roster.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr const char* service_user = "quorate";
+constexpr const char* service_config_dir = "/etc/quorate";
+constexpr const char* unit_file = "/etc/systemd/system/quorate.service";
+
+constexpr const char* unit_template =
+    R"(# Written by quorate server install. To change it, use systemctl edit quorate.
+[Unit]
+Description=Quorate server: one member of an etcd cluster
+After=network-online.target
+Wants=network-online.target
+RequiresMountsFor=@DIR@
+StartLimitIntervalSec=0
+
+[Service]
+User=quorate
+# It is ready when its member votes, which may need other servers first.
+Type=notify
+TimeoutStartSec=infinity
+# A new disk belongs to root.
+ExecStartPre=+install --directory --owner=quorate --group=quorate --mode=700 @DIR@
+ExecStart=@PROGRAM@ server --dir @DIR@ --config-dir /etc/quorate --hosts-file /run/quorate/hosts
+# A reload starts the Quorate that is installed now, and restarts no etcd.
+ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
+# The server stops its etcd itself. After a crash, the next one adopts it.
+KillMode=process
+TimeoutStopSec=5min
+# Exit code 2 is wrong input, which a restart cannot fix.
+Restart=on-failure
+RestartPreventExitStatus=2
+# A reload ends a server that is still joining.
+RestartForceExitStatus=SIGHUP
+RestartSec=5s
+
+# etcd finds the other servers in a hosts file of its own.
+RuntimeDirectory=quorate
+RuntimeDirectoryMode=0700
+RuntimeDirectoryPreserve=restart
+ExecStartPre=/bin/sh -c 'test -e /run/quorate/hosts || cat /etc/hosts >/run/quorate/hosts'
+BindReadOnlyPaths=-/run/quorate/hosts:/etc/hosts
+Environment=XDG_RUNTIME_DIR=/run/quorate
+
+# The sandbox. A backup store and the directory of a client may be anywhere that the user can write,
+# except in /etc, /home, /tmp and /usr.
+ProtectSystem=full
+ReadWritePaths=-/etc/quorate -@DIR@
+ProtectHome=yes
+PrivateTmp=yes
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+LockPersonality=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM
+UMask=0077
+
+[Install]
+WantedBy=multi-user.target
+)";
+
+// It prints its own errors.
+Result<void> run_tool(std::vector<std::string> command) {
+    std::string line;
+    for (const std::string& word : command)
+        line += (line.empty() ? "" : " ") + word;
+    const auto pid = spawn({.command = std::move(command)});
+    if (!pid) return refused(pid.error().message(), line);
+    int status = 0;
+    if (::waitpid(*pid, &status, 0) < 0 || status != 0)
+        return refused("has failed; correct that, and repeat the command", line);
+    return {};
+}
+
+Result<void> check_service_can_use(const std::filesystem::path& path) {
+    if (path.native().find_first_of(" \t\n\"'\\$%:;") != std::string::npos)
+        return refused("a unit of systemd cannot name this path; use one without spaces or symbols",
+                       path);
+    for (const char* hidden : {"/home/", "/root/", "/tmp/", "/var/tmp/"})
+        if (path.native().starts_with(hidden))
+            return refused(std::string("the service cannot see ") + hidden +
+                               "; use a place in /usr/local, /opt, /srv or /var/lib",
+                           path);
+    return {};
+}
+
+Result<void> check_installation(const ServerArguments& arguments, const machine::Layout& layout) {
+    if (::geteuid() != 0)
+        return refused("needs root; run it with sudo, or run quorate server in the foreground",
+                       "server install");
+    // sd_booted(3)
+    if (!present("/run/systemd/system"))
+        return refused("systemd does not run here; let your own supervisor run quorate server",
+                       "server install");
+    if (present(installed_dir_link) && layout.root() != service_dir())
+        return refused("the installed server has its data in " + service_dir() +
+                           "; leave the option out, or run quorate server uninstall first",
+                       "--dir " + layout.root().string());
+    if (!is_server(layout) || !arguments.options.etcd.empty()) {
+        const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(arguments.options.etcd));
+        QUORATE_TRY(check_service_can_use(etcd.path));
+    }
+    QUORATE_TRY(check_service_can_use(installed_program()));
+    return check_service_can_use(layout.root());
+}
+
+// Only what root has made. No link is followed.
+Result<void> hand_over(const std::filesystem::path& folder, const passwd& user) {
+    std::vector<std::filesystem::path> paths{folder};
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(folder, error), end;
+         !error && entry != end; entry.increment(error))
+        paths.push_back(entry->path());
+    for (const std::filesystem::path& path : paths)
+        if (struct stat found{}; ::lstat(path.c_str(), &found) == 0 && found.st_uid == 0 &&
+                                 ::lchown(path.c_str(), user.pw_uid, user.pw_gid) != 0)
+            return failed("change the owner", errno, path);
+    return {};
+}
+
+Result<void> open_to_all(const std::filesystem::path& path, mode_t mode) {
+    if (::chmod(path.c_str(), mode) == 0) return {};
+    return failed("change the permissions", errno, path);
+}
+
+Result<void> start_service(const machine::Layout& layout) {
+    if (::getpwnam(service_user) == nullptr)
+        QUORATE_TRY(
+            run_tool({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir",
+                      "/nonexistent", "--shell", "/usr/sbin/nologin", service_user}));
+    const passwd* user = ::getpwnam(service_user);
+    if (user == nullptr) return refused("there is no such user", service_user);
+    if (!present(service_config_dir)) QUORATE_TRY(make_directory(service_config_dir));
+    if (!present(installed_dir_link) && ::symlink(layout.root().c_str(), installed_dir_link) != 0)
+        return failed("create a symlink", errno, installed_dir_link);
+    QUORATE_TRY(open_to_all(service_config_dir, 0755));  // every user's commands read the link
+    QUORATE_TRY(hand_over(service_config_dir, *user));
+    QUORATE_TRY(hand_over(std::filesystem::canonical(layout.root()), *user));
+
+    QUORATE_TRY(replace_file(unit_file, unit_text(installed_program(), layout.root())));
+    QUORATE_TRY(open_to_all(unit_file, 0644));
+    QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
+    QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
+    // A server that waits for the others is still starting for systemd, which would reload it only
+    // after that.
+    if (const auto pid = running_up(layout); pid && *pid > 1 && ::kill(*pid, SIGHUP) == 0)
+        return {};
+    return run_tool({"systemctl", "--no-block", "start", "quorate"});
+}
+
+Exit await_vote(const machine::Layout& layout, Span timeout) {
+    ServerRemote target(layout);
+    Progress progress(std::cout);
+    for (Polling polling(timeout, milliseconds(200)); polling.next();) {
+        const ClusterStatus status = target.status().value_or(ClusterStatus());
+        const auto voters =
+            std::ranges::count(status.members, agent::Role::voter, &MemberReport::role);
+        for (const MemberReport& member : status.members)
+            if (target.is_here(member.ordinal) && member.ready &&
+                member.role == agent::Role::voter) {
+                std::cout << "server " << member.name << " serves: "
+                          << servers::tolerance_of(static_cast<std::uint32_t>(voters)) << std::endl;
+                return Exit::ok;
+            }
+        progress.show_problems(status);
+    }
+    return fail(Exit::timed_out, "the server is installed, and does not serve yet; see " +
+                                     target.command("status") + " and journalctl --unit quorate");
+}
+
+Exit leave_as_the_last(const machine::Layout& layout, Span timeout) {
+    const auto acceptor = servers::read_acceptor(layout).value_or(std::nullopt);
+    if (acceptor && acceptor->accepted && acceptor->accepted->state.servers.size() > 1)
+        return fail(Exit::usage, "--last: the cluster has " +
+                                     std::to_string(acceptor->accepted->state.servers.size()) +
+                                     " servers; leave the option out");
+    std::cout << "the cluster ends; its data of "
+              << render_size(allocated_below(layout.root()).value_or(0)) << " is kept" << std::endl;
+    return leave_alone(layout, timeout);
+}
+
+Result<void> remove_service() {
+    if (present(unit_file)) {
+        QUORATE_TRY(run_tool({"systemctl", "--quiet", "disable", "--now", "quorate"}));
+        QUORATE_TRY(remove_tree(unit_file));
+        QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
+    }
+    QUORATE_TRY(servers::forget_membership(service_config_dir));
+    std::error_code not_empty;
+    std::filesystem::remove(installed_dir_link, not_empty);
+    std::filesystem::remove(service_config_dir, not_empty);
+    return {};
+}
+
+}  // namespace
+
+std::string service_dir() {
+    std::error_code none;
+    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    return installed.empty() ? "/var/lib/quorate" : installed;
+}
+
+std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir) {
+    std::string text = unit_template;
+    for (const auto& [mark, value] : {std::pair(std::string("@PROGRAM@"), program.string()),
+                                      std::pair(std::string("@DIR@"), dir.string())})
+        for (std::size_t at = 0; (at = text.find(mark, at)) != text.npos; at += value.size())
+            text.replace(at, mark.size(), value);
+    return text;
+}
+
+Exit install_server(ServerArguments arguments) {
+    const machine::Layout layout = home_at(arguments.dir);
+    if (auto possible = check_installation(arguments, layout); !possible)
+        return fail(Exit::usage, possible.error());
+    arguments.options.config_dir = service_config_dir;
+    const auto outcome = start_server(arguments);
+    if (!outcome) return outcome.error();
+    if (auto started = start_service(layout); !started) return fail(Exit::failed, started.error());
+    if (const Exit exit = await_vote(layout, *duration_of("--timeout", arguments.timeout));
+        exit != Exit::ok)
+        return exit;
+    if (*outcome == servers::StartOutcome::founded && arguments.options.doors.empty())
+        if (auto invited = print_invitation(layout, hours(1)); !invited)
+            return fail(Exit::failed, invited.error());
+    return Exit::ok;
+}
+
+Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
+    const bool has_unit = is_installed(layout);
+    if (has_unit && ::geteuid() != 0)
+        return fail(Exit::usage, "server uninstall: needs root; run it with sudo");
+    const bool has_left = servers::is_marked_as_removed(layout);
+    if (!has_unit || is_server(layout) || has_left) {
+        const Exit left = has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
+                          : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
+                                                                : leave_cluster(layout, timeout);
+        if (left != Exit::ok) return left;
+    }
+    if (!has_unit) return Exit::ok;
+    if (auto removed = remove_service(); !removed) return fail(Exit::failed, removed.error());
+    if (auto clean = servers::unmark(layout); !clean) return fail(Exit::failed, clean.error());
+    std::cout << "the service is removed; the user " << service_user << " and "
+              << layout.root().string() << " are kept" << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace quorate::cli

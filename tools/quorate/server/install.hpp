@@ -1,0 +1,27 @@
+// `quorate server install` and `uninstall`: a server as a service of systemd, with a user of its
+// own. The unit only runs a server. It has no option that founds a cluster, and no token.
+#pragma once
+
+#include <string>
+
+#include "tools/quorate/server/start.hpp"
+
+namespace quorate::cli {
+
+// That of the installed server, or else /var/lib/quorate.
+std::string service_dir();
+
+std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir);
+
+// Returns when the member of this server votes. May be repeated.
+Exit install_server(ServerArguments arguments);
+
+enum class Leaving {
+    with_the_others,
+    alone,
+    as_the_last,  // refused if the cluster has other servers
+};
+// Also for a server that was not installed: it then only leaves.
+Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
+
+}  // namespace quorate::cli

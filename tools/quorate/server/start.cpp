@@ -1,0 +1,281 @@
+#include "tools/quorate/server/start.hpp"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <iostream>
+
+#include "adapters/base/own_program.hpp"
+#include "adapters/base/password_file.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/server.hpp"
+#include "adapters/revisions/import/kine.hpp"
+#include "adapters/servers/hosts_file.hpp"
+#include "adapters/servers/network.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/up/supervise.hpp"
+
+namespace quorate::cli {
+namespace {
+
+using servers::StartOutcome;
+
+constexpr std::string_view sqlite_scheme = "sqlite:";
+
+void print_now(const std::string& line) { std::cout << line << std::endl; }
+
+Result<void> check_address_option(const char* option, std::string& value) {
+    if (value.empty() || value == "none") return {};
+    const auto address = servers::as_address(value);
+    if (!address) return refused("is not an IPv4 or IPv6 address of one machine", option + value);
+    value = *address;
+    return {};
+}
+
+// The port of a door says where all ports begin.
+Result<servers::ServerOptions> checked_options(const ServerArguments& arguments) {
+    servers::ServerOptions options = arguments.options;
+    QUORATE_TRY(check_address_option("--bind ", options.bind));
+    QUORATE_TRY(check_address_option("--advertise ", options.advertise));
+    for (std::string& name : options.tls_names) {
+        name = servers::as_address(name).value_or(name);
+        if (!servers::as_address(name) && !consensus::is_server_name(name))
+            return refused("is neither a host name nor an address", "--tls-san " + name);
+    }
+    options.port_base = static_cast<std::uint16_t>(arguments.port_base);
+    const std::uint16_t offset = servers::Ports(0).door;
+    for (std::string& named : options.doors) {
+        const servers::Ports usual(options.port_base == 0 ? servers::default_port_base
+                                                          : options.port_base);
+        const servers::DoorUrl door = QUORATE_TRY(servers::parse_door(named, usual.door));
+        if (options.port_base == 0 && (door.port == usual.client || door.port == usual.peer))
+            return refused("that is a port of etcd; servers join at " + std::to_string(usual.door),
+                           "--server " + named);
+        if (options.port_base == 0)
+            options.port_base = static_cast<std::uint16_t>(door.port - offset);
+        named = servers::url_of(door.host, door.port);
+    }
+    if (!options.config_dir.empty()) options.config_dir = home_at(options.config_dir).root();
+    return options;
+}
+
+Result<std::optional<servers::Token>> given_token(const ServerArguments& arguments) {
+    if (!arguments.token_file.empty()) {
+        const std::string text = QUORATE_TRY(read_password(arguments.token_file));
+        return QUORATE_TRY(servers::parse_token(text, arguments.token_file));
+    }
+    if (arguments.token.empty()) return std::nullopt;
+    return QUORATE_TRY(servers::parse_token(arguments.token, "--token"));
+}
+
+// k3s names its database as sqlite://PATH, with parameters that mean nothing here.
+Result<std::filesystem::path> kine_database(const std::string& endpoint) {
+    if (endpoint.empty()) return std::filesystem::path();
+    if (!endpoint.starts_with(sqlite_scheme))
+        return refused("must be sqlite://PATH; docs/migration.md has the way from other stores",
+                       "--datastore-endpoint");
+    std::string path =
+        endpoint.substr(sqlite_scheme.size(), endpoint.find('?') - sqlite_scheme.size());
+    if (path.starts_with("//")) path.erase(0, 2);
+    return home_at(path).root();
+}
+
+Result<void> stage_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
+    if (const auto database = QUORATE_TRY(kine_database(arguments.datastore)); !database.empty()) {
+        const Revision newest = QUORATE_TRY(stage_kine_beginning(layout, database));
+        print_now("copied " + database.string() + " up to revision " +
+                  std::to_string(newest.value));
+    }
+    if (arguments.from.place.empty()) return {};
+    Source source = arguments.from;
+    source.moment = QUORATE_TRY(moment_of(arguments.moment));
+    source.workplace = layout.root();
+    print_now("starting with the data from " + QUORATE_TRY(stage_beginning(layout, source, warn)));
+    return {};
+}
+
+// One line may be run at every start, so what it asked for the first time is no error later. But a
+// database that is still there has not been migrated, and its owner must not think so.
+Result<void> check_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
+    const std::filesystem::path database = QUORATE_TRY(kine_database(arguments.datastore));
+    if (database.empty() || is_server(layout) != present(database)) return {};
+    return refused(is_server(layout)
+                       ? "was not migrated, because this machine is a server already; "
+                         "leave --datastore-endpoint out"
+                       : "no such file",
+                   database);
+}
+
+Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patience) {
+    const machine::Layout layout = home_at(arguments.dir);
+    QUORATE_TRY(check_first_data(arguments, layout));
+    const servers::ServerStart start{QUORATE_TRY(checked_options(arguments)),
+                                     arguments.settings,
+                                     QUORATE_TRY(given_token(arguments)),
+                                     arguments.founds,
+                                     arguments.starts_over,
+                                     patience,
+                                     std::bind_front(stage_first_data, std::cref(arguments))};
+    const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
+    if (outcome == StartOutcome::founded && !arguments.datastore.empty()) {
+        const std::string database = QUORATE_TRY(kine_database(arguments.datastore));
+        QUORATE_TRY(revisions::rename_migrated_kine(database));
+        print_now("the database is kept as " + database + ".migrated");
+    }
+    if (outcome == StartOutcome::was_a_server && (arguments.founds || !arguments.settings.empty()))
+        print_now(
+            "this machine is a server already, so it founds nothing, and takes its settings "
+            "from its cluster");
+    return outcome;
+}
+
+// The next program has no token in its arguments, and no option that founds.
+Exit run_again(const ServerArguments& arguments, const std::filesystem::path& program) {
+    std::vector<std::string> words{"quorate", "server", "--dir", home_at(arguments.dir).root()};
+    if (!arguments.hosts_file.empty())
+        words.insert(words.end(), {"--hosts-file", arguments.hosts_file});
+    if (!arguments.options.config_dir.empty())
+        words.insert(words.end(), {"--config-dir", arguments.options.config_dir});
+    std::vector<char*> pointers;
+    for (std::string& word : words)
+        pointers.push_back(word.data());
+    pointers.push_back(nullptr);
+    ::execv(program.c_str(), pointers.data());
+    return fail(Exit::failed, failed("run", errno, program).value());
+}
+
+Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::path& hosts_file) {
+    const machine::Layout layout = home_at(arguments.dir);
+    const std::filesystem::path program = installed_program();
+    // Commands take the lock for a moment, to see whether a server runs.
+    auto lock = machine::FileLock::attempt(layout.up_lock());
+    for (Polling polling(milliseconds(500), milliseconds(25)); !lock && polling.next();)
+        lock = machine::FileLock::attempt(layout.up_lock());
+    if (!lock) return fail(Exit::usage, lock.error());
+    note_pid(*lock);
+    if (auto used = servers::use_as_hosts_file(hosts_file); !used)
+        return fail(Exit::failed, used.error());
+
+    const auto end = servers::run_server(layout, hosts_file, print_now);
+    if (!end) return fail(Exit::failed, end.error());
+    if (*end == servers::ServerEnd::reload) {
+        print_now("reloading " + program.string() + "; etcd keeps running");
+        return run_again(arguments, program);
+    }
+    if (*end == servers::ServerEnd::stopped) return Exit::ok;
+    const auto folder = servers::set_server_aside(layout);
+    if (!folder) return fail(Exit::failed, folder.error());
+    print_now("this server was removed from its cluster; its data is in " + folder->string());
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_start_options(const Verb& verb, ServerArguments& arguments) {
+    servers::ServerOptions& options = arguments.options;
+    verb.add_flag("--cluster-init", arguments.founds,
+                  "found a new cluster, unless this machine or one of --server knows of one");
+    verb.add_list(
+        "--server", [&options](const std::string& door) { options.doors.push_back(door); },
+        "other servers, as https://HOST:2382; with --cluster-init, the first of them founds");
+    verb.add_option("--token", arguments.token, "token that quorate token create has printed");
+    verb.add_option("--token-file", arguments.token_file,
+                    "file with a token; for a new cluster, its long-lived one")
+        .excludes({"--token"});
+    verb.add_option("--name", options.name, "name of this server; default: the host name");
+    verb.add_option("--dir", arguments.dir, "directory for the data of this server").show_default();
+    verb.add_option("--bind", options.bind, "the one address to listen on; none: all, the default");
+    verb.add_option("--advertise", options.advertise,
+                    "address at which others reach this server; none: the one that they see");
+    verb.add_list(
+        "--tls-san", [&options](const std::string& name) { options.tls_names.push_back(name); },
+        "further names for the certificate; those of the first server count for all");
+    verb.add_option("--port-base", arguments.port_base,
+                    "first of five ports, the same on all servers; default: 2379")
+        .in_range(1U, 65'531U);
+    verb.add_option("--etcd", options.etcd,
+                    "etcd binary; default: etcd from PATH, or else the bundled etcd");
+    verb.add_option("--set", arguments.settings,
+                    "a setting of the cluster as KEY=VALUE; repeatable; a server that joins "
+                    "inherits them")
+        .one_value_each_time();
+    verb.add_option("--datastore-endpoint", arguments.datastore,
+                    "found the cluster with the data of kine's database, sqlite://PATH")
+        .needs("--cluster-init")
+        .excludes({"--server"});
+    verb.add_option("--from", arguments.from.place,
+                    "found the cluster with the data of this snapshot store or snapshot file")
+        .needs("--cluster-init")
+        .excludes({"--server", "--datastore-endpoint"});
+    verb.add_option("--snapshot", arguments.from.name, "snapshot in the store; default: the newest")
+        .needs("--from");
+    add_give_up(verb, arguments.from.give_up).needs("--from");
+    add_source_options(verb, arguments.from, arguments.moment, "--to", "--from");
+    verb.add_flag("--start-over", arguments.starts_over,
+                  "use this machine again although its server was removed");
+    verb.add_option("--timeout", arguments.timeout, "how long to wait for the other servers")
+        .show_default();
+}
+
+tl::expected<StartOutcome, Exit> start_server(const ServerArguments& arguments) {
+    ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
+    const auto patience = duration_of("--timeout", arguments.timeout);
+    if (!patience) return tl::unexpected(Exit::usage);
+    const auto outcome = found_or_join(arguments, *patience);
+    if (outcome) return *outcome;
+    const bool is_refused = outcome.error().kind == FailureKind::refused;
+    return tl::unexpected(fail(is_refused ? Exit::usage : Exit::unreachable, outcome.error()));
+}
+
+Exit serve(const ServerArguments& arguments) {
+    const machine::Layout layout = home_at(arguments.dir);
+    if (const auto pid = running_up(layout))
+        return fail(Exit::usage, layout.root().string() + ": is in use by process " +
+                                     std::to_string(*pid) + "; stop that first");
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+    const std::filesystem::path hosts_file = arguments.hosts_file.empty()
+                                                 ? servers::own_hosts_file(layout)
+                                                 : home_at(arguments.hosts_file).root();
+    if (auto usable = servers::check_hosts_file_can_be_used(hosts_file); !usable)
+        return fail(Exit::usage, usable.error());
+
+    const auto outcome = start_server(arguments);
+    if (!outcome) return outcome.error();
+    if (*outcome == StartOutcome::founded) {
+        print_now("founded the cluster " + cluster_name(layout));
+        if (arguments.options.doors.empty())
+            if (auto invited = print_invitation(layout, hours(1)); !invited)
+                warn(text_of(invited.error()));
+    }
+    if (*outcome == StartOutcome::joined) print_now("joins the cluster " + cluster_name(layout));
+    if (*outcome != StartOutcome::was_a_server || !arguments.token.empty())
+        return run_again(arguments, installed_program());
+    return run_until_stopped(arguments, hosts_file);
+}
+
+Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
+    const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
+    const servers::Token token =
+        servers::short_lived_token(QUORATE_TRY(read_password(layout.token())), cluster_name(layout),
+                                   clock::wall() + valid_for);
+    std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
+              << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
+              << " --server "
+              << as_word(servers::url_of(servers::own_address(server),
+                                         servers::Ports(server.options.port_base).door))
+              << " --token " << token.text << std::endl;
+    return {};
+}
+
+std::filesystem::path installed_program() {
+    std::error_code none;
+    return std::filesystem::canonical(own_program(), none);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,46 @@
+// What `quorate server` and `quorate server install` share: their options, and the act of founding
+// or joining a cluster.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapters/places/server/joining.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/restore/source.hpp"
+
+namespace quorate::cli {
+
+struct ServerArguments {
+    std::string dir;
+    servers::ServerOptions options;
+    std::uint32_t port_base = 0;  // 0: not given
+    bool founds = false;
+    bool starts_over = false;
+    std::string token;
+    std::string token_file;
+    std::vector<std::string> settings;
+    std::string datastore;
+    Source from;
+    MomentArguments moment;
+    std::string timeout = "5m";
+    std::string hosts_file;
+};
+
+void add_start_options(const Verb& verb, ServerArguments& arguments);
+
+// Founds or joins, unless the directory is that of a server already. Prints every failure.
+tl::expected<servers::StartOutcome, Exit> start_server(const ServerArguments& arguments);
+
+// `quorate server`. Returns when the server is stopped or removed.
+Exit serve(const ServerArguments& arguments);
+
+// Prints the command with which another machine joins through this server until the token expires.
+Result<void> print_invitation(const machine::Layout& layout, Span valid_for);
+
+// The path under which this program is installed; a newer one may be there later.
+std::filesystem::path installed_program();
+
+}  // namespace quorate::cli

@@ -1,0 +1,129 @@
+// quorate server: runs one server of a cluster on several machines. Its subcommands install it, and
+// list and remove servers (tools/quorate/server).
+#include <iostream>
+
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/server/install.hpp"
+#include "tools/quorate/server/roster.hpp"
+#include "tools/quorate/server/tune.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct RosterArguments {
+    std::string dir = default_dir();
+    std::string format = "text";
+    std::string name;
+    std::vector<std::string> names;
+    bool cancels = false;
+    bool is_alone = false;
+    bool is_last = false;
+    std::string timeout = "5m";
+};
+
+using RosterAction = std::function<Exit(const RosterArguments&, const machine::Layout&, Span)>;
+
+Verb add_roster_verb(const Verb& server, const std::shared_ptr<RosterArguments>& arguments,
+                     const char* name, const char* help, const RosterAction& act) {
+    const Verb verb = server.add_verb(name, help);
+    verb.add_option("--dir", arguments->dir, "directory of this server").show_default();
+    verb.runs([arguments, act] {
+        const auto timeout = duration_of("--timeout", arguments->timeout);
+        return timeout ? act(*arguments, home_at(arguments->dir), *timeout) : Exit::usage;
+    });
+    return verb;
+}
+
+Exit list_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
+    return list_servers(layout, arguments.format);
+}
+
+Exit remove_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+    if (arguments.cancels) return cancel_removals(layout);
+    if (arguments.name.empty())
+        return fail(Exit::usage, "server remove: name the server to remove");
+    return remove_server(layout, arguments.name, timeout);
+}
+
+Exit leave_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+    return arguments.is_alone ? leave_alone(layout, timeout) : leave_cluster(layout, timeout);
+}
+
+Exit uninstall_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+    const Leaving leaving = arguments.is_alone  ? Leaving::alone
+                            : arguments.is_last ? Leaving::as_the_last
+                                                : Leaving::with_the_others;
+    return uninstall_server(layout, leaving, timeout);
+}
+
+Exit give_up_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
+    return give_up_servers(layout, arguments.names);
+}
+
+Exit tune_verb(const RosterArguments&, const machine::Layout& layout, Span timeout) {
+    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+    return tune_for_slow_disks(layout, timeout);
+}
+
+void add_roster_verbs(const Verb& server) {
+    auto arguments = std::make_shared<RosterArguments>();
+    const auto add = std::bind_front(add_roster_verb, server, arguments);
+    add_output(add("list", "lists the servers and their addresses", list_verb), arguments->format);
+
+    const Verb remove = add("remove", "takes a server out of the cluster", remove_verb);
+    remove.add_option("name", arguments->name, "name of the server");
+    remove.add_flag("--cancel", arguments->cancels, "keep the servers that are not out yet")
+        .excludes({"name"});
+    const Verb leave = add("leave", "takes this server out, and sets its data aside", leave_verb);
+    const Verb uninstall = add("uninstall", "leaves, and removes the service", uninstall_verb);
+    for (const Verb& verb : {leave, uninstall})
+        verb.add_flag(
+            "--alone", arguments->is_alone,
+            "do not ask the other servers; they count this one until it is removed there");
+    uninstall.add_flag("--last", arguments->is_last, "this is the last server; end the cluster")
+        .excludes({"--alone"});
+    for (const Verb& verb : {remove, leave, uninstall})
+        verb.add_option("--timeout", arguments->timeout, "how long to watch").show_default();
+
+    add("give-up", "goes on without a majority of the servers that is lost for good", give_up_verb)
+        .add_option("names", arguments->names, "all servers that are lost")
+        .required();
+    add("tune", "adapts leader and timings to slow disks; servers run this themselves", tune_verb);
+}
+
+void add_service_verbs(const Verb& server) {
+    auto arguments = std::make_shared<ServerArguments>();
+    arguments->dir = service_dir();
+    const Verb install =
+        server.add_verb("install", "founds or joins a cluster, and runs the server with systemd");
+    add_start_options(install, *arguments);
+    install.runs([arguments] { return install_server(*arguments); });
+
+    const Verb unit = server.add_verb("unit", "prints the systemd unit that install writes");
+    unit.add_option("--dir", arguments->dir, "directory of this server").show_default();
+    unit.runs([arguments] {
+        std::cout << unit_text(installed_program(), home_at(arguments->dir).root()) << std::flush;
+        return Exit::ok;
+    });
+}
+
+}  // namespace
+
+void add_server(const Verb& program) {
+    auto arguments = std::make_shared<ServerArguments>();
+    arguments->dir = default_dir();
+    const Verb server =
+        program.add_verb("server", "runs one server of a cluster on several machines");
+    add_start_options(server, *arguments);
+    server.add_option("--config-dir", arguments->options.config_dir,
+                      "directory on another disk, where the server remembers how to join again");
+    server.add_option("--hosts-file", arguments->hosts_file,
+                      "file that etcd is to see as /etc/hosts; default: one in --dir");
+    add_service_verbs(server);
+    add_roster_verbs(server);
+    server.runs_alone([arguments] { return serve(*arguments); });
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,78 @@
+// quorate token: prints a short-lived token with which a machine joins, or replaces the long-lived
+// one from which those are derived (adapters/servers/token.hpp).
+#include <iostream>
+
+#include "adapters/base/password_file.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/server/start.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span token_life_max = hours(24) * 365;
+
+struct TokenArguments {
+    std::string dir = default_dir();
+    std::string ttl = "1h";
+    std::string file;
+};
+
+Result<void> must_have_token(const machine::Layout& layout) {
+    QUORATE_TRY(must_be_home(layout));
+    if (is_server(layout)) return {};
+    return refused("is not the directory of a server, and only servers have tokens", layout.root());
+}
+
+Exit create_token(const TokenArguments& arguments) {
+    const auto ttl = duration_of("--ttl", arguments.ttl);
+    if (!ttl) return Exit::usage;
+    if (*ttl < seconds(1) || *ttl > token_life_max)
+        return fail(Exit::usage, "--ttl: " + arguments.ttl + " is not from 1s to 365d");
+    const machine::Layout layout = home_at(arguments.dir);
+    if (auto server = must_have_token(layout); !server) return fail(Exit::usage, server.error());
+    const auto printed = print_invitation(layout, *ttl);
+    return printed ? Exit::ok : fail(Exit::failed, printed.error());
+}
+
+Result<servers::Token> next_token(const TokenArguments& arguments, const machine::Layout& layout) {
+    QUORATE_TRY(must_have_token(layout));
+    if (arguments.file.empty()) return servers::new_token(cluster_name(layout));
+    const std::string text = QUORATE_TRY(read_password(arguments.file));
+    const servers::Token token = QUORATE_TRY(servers::parse_token(text, arguments.file));
+    if (token.ends == Instant{}) return token;
+    return refused("is a short-lived token; choose any other text, or leave the option out",
+                   arguments.file);
+}
+
+Exit rotate_token(const TokenArguments& arguments) {
+    const machine::Layout layout = home_at(arguments.dir);
+    const auto token = next_token(arguments, layout);
+    if (!token) return fail(Exit::usage, token.error());
+    const ServerRemote target(layout);
+    const auto replaced = target.change_shared_files(
+        [&](const machine::Layout& files) { return replace_file(files.token(), token->text); });
+    if (!replaced) return target.print_failure(replaced.error());
+    std::cout << "the new token is in " << layout.token().string()
+              << " on every server; no earlier token admits a machine any more" << std::endl;
+    return Exit::ok;
+}
+
+}  // namespace
+
+void add_token(const Verb& program) {
+    auto arguments = std::make_shared<TokenArguments>();
+    const Verb verb = program.add_verb("token", "manages the tokens with which servers join");
+    const Verb create =
+        verb.add_verb("create", "prints a command with a short-lived token, for a new server");
+    create.add_option("--ttl", arguments->ttl, "how long the token is valid").show_default();
+    create.runs([arguments] { return create_token(*arguments); });
+    const Verb rotate = verb.add_verb("rotate", "replaces the long-lived token on all servers");
+    rotate.add_option("--token-file", arguments->file, "file with the new one; default: random");
+    rotate.runs([arguments] { return rotate_token(*arguments); });
+    for (const Verb& one : {create, rotate})
+        one.add_option("--dir", arguments->dir, "directory of this server").show_default();
+}
+
+}  // namespace quorate::cli
