@@ -1,8 +1,6 @@
 // Named clients and etcd's authentication: real programs run with the settings that `client add`
 // prints, and Quorate logs in to another etcd.
-#include <grp.h>
 #include <gtest/gtest.h>
-#include <pwd.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -11,6 +9,7 @@
 
 #include "tests/e2e/support/cluster.hpp"
 #include "tests/e2e/support/control_plane.hpp"
+#include "tests/e2e/support/patroni.hpp"
 #include "tests/support/free_port.hpp"
 
 namespace quorate::e2e {
@@ -168,77 +167,8 @@ TEST_F(NamedClients, BadInputChangesNothing) {
     EXPECT_EQ(nlohmann::json::parse(must({"client", "list", "--output", "json"})).size(), 1U);
 }
 
-// Patroni with its PostgreSQL. Neither runs as root, so then they drop their privileges.
-class Patroni {
-  public:
-    explicit Patroni(fs::path dir) : dir_(std::move(dir)) {
-        fs::create_directory(dir_);
-        fs::permissions(dir_.parent_path(), fs::perms::others_exec, fs::perm_options::add);
-        fs::permissions(dir_, fs::perms::all);
-    }
-    // A Patroni that is paused leaves its PostgreSQL running.
-    ~Patroni() {
-        process_.stop(SIGTERM);
-        const pid_t postgres = std::atoi(text_of(dir_ / "data/postmaster.pid").c_str());
-        if (postgres > 0 && ::kill(postgres, SIGQUIT) == 0)
-            eventually([&] { return !alive(postgres); });
-    }
-
-    static std::string group() {
-        return ::getgrgid(::geteuid() == 0 ? ::getpwnam(user)->pw_gid : ::getegid())->gr_name;
-    }
-    void start(const std::string& etcd_settings) {
-        const fs::path programs = fs::directory_iterator("/usr/lib/postgresql")->path() / "bin";
-        const std::string postgres = "127.0.0.1:" + std::to_string(free_port());
-        std::ofstream(dir_ / "patroni.yml")
-            << "scope: pg\nname: n1\nrestapi: {listen: " << api_ << ", connect_address: " << api_
-            << "}\nbootstrap:\n  dcs: {ttl: 300, loop_wait: 1, retry_timeout: 100}\n"
-               "  initdb: [no-sync]\n  pg_hba: [host all all 127.0.0.1/32 trust]\n"
-               "postgresql:\n  listen: "
-            << postgres << "\n  connect_address: " << postgres << "\n  data_dir: " << dir_ / "data"
-            << "\n  bin_dir: " << programs << "\n  pgpass: " << dir_ / "pgpass"
-            << "\n  parameters: {unix_socket_directories: '', fsync: 'off'}\n"
-               "  authentication: {superuser: {username: postgres}, replication: {username: r}}\n"
-            << etcd_settings << "  password: s3cret\n";
-        restart();
-    }
-    void restart() {
-        if (process_.pid() != 0) process_.stop(SIGTERM);
-        std::vector<std::string> command{"patroni", dir_ / "patroni.yml"};
-        if (::geteuid() == 0)
-            command.insert(command.begin(), {"setpriv", std::string("--reuid=") + user,
-                                             "--regid=" + group(), "--clear-groups"});
-        process_.start(command, dir_ / "patroni.log");
-    }
-    Ran control(const std::string& verb) const {
-        return run({"patronictl", "--config-file", dir_ / "patroni.yml", verb, "--wait"});
-    }
-    // It reaches etcd, and holds the leader key, in several more of its cycles.
-    bool goes_on_leading() const {
-        const std::size_t before = cycles_as_leader();
-        return eventually([&] { return cycles_as_leader() >= before + 3; });
-    }
-    std::string log() const { return text_of(dir_ / "patroni.log"); }
-
-  private:
-    std::size_t cycles_as_leader() const {
-        std::istringstream lines(log());
-        std::size_t cycles = 0;
-        for (std::string line; std::getline(lines, line);)
-            cycles += line.ends_with("the leader with the lock") ? 1U : 0U;
-        return cycles;
-    }
-
-    static constexpr const char* user = "nobody";
-
-    fs::path dir_;
-    std::string api_ = "127.0.0.1:" + std::to_string(free_port());
-    Process process_;
-};
-
 TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
-    if (etcd_release()->version >= Version{3, 5, 0} &&
-        run({"patroni", "--version"}).out.starts_with("patroni 3."))
+    if (Patroni::is_too_old())
         GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/machine/clients.md)";
     Patroni patroni(dir / "patroni");
     patroni.start(must({"client", "add", "patroni", "--password-file", password_file, "--to",

@@ -156,3 +156,4 @@ test('e2e-salvage', salvage_tests,
   timeout: 900)
 
 subdir('hostile')
+subdir('servers')

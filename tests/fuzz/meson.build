@@ -6,6 +6,7 @@ foreach name, libraries : {
   'cluster_record': [core_wire],
   'config': [adapters_vcluster],
   'database': [adapters_disk],
+  'join_port': [adapters_servers],
   'journal_export': [adapters_journal],
   'journal_record': [replay_lib],
   'kubernetes_object': [adapters_kube],

@@ -128,6 +128,7 @@ def main():
     seed("cluster_record", "small", json.dumps(record))
     seed("signed_record", "forged", json.dumps({**record, "stage": "formed", "replicas": [], "mac": "0" * 64}, indent=1))
     seed("signed_record", "nested", '{"mac": "x", "a": ' + "[" * 100_000 + "]" * 100_000 + "}")
+    seed("join_port", "forged", b"\x92\x01\x28\x08\x02\x12\x02ab\x1a\x20" + bytes(32))
     seed("report", "small", b"\x08\x00\x10\x01\x1a\x00\x21" + bytes(8))
     seed("s3_answer", "error", "<Error><Code>A</Code><Message>expecting 'b'</Message><Region>b</Region></Error>")
     manifest = {"format": 1, "name": "x", "taken_at_us": 1, "cluster": "a", "epoch": 1, "member": "m", "etcd_version": "3.6.16",

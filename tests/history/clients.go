@@ -30,7 +30,7 @@ const requestTime = 8 * time.Second
 
 // connect returns a client that reads its certificates at each handshake, and so follows a rotation.
 func (c *Cluster) connect(endpoints ...string) *etcd.Client {
-	file := func(name string) string { return filepath.Join(c.dir, "pki", name) }
+	file := func(name string) string { return filepath.Join(c.firstHome(), "pki", name) }
 	secure := &tls.Config{
 		InsecureSkipVerify: true, // VerifyConnection takes its place
 		VerifyConnection: func(state tls.ConnectionState) error {

@@ -1,4 +1,4 @@
-// A cluster of `quorate up` from outside: its commands, files, ports and processes.
+// A cluster from outside: its commands, files, ports and processes.
 
 package main
 
@@ -30,6 +30,7 @@ type Cluster struct {
 	store       string // of the continuous backup
 	secondStore string // for snapshots that a command takes
 	portBase    int
+	servers     *Servers // nil: `quorate up` runs it
 }
 
 func newCluster(options Options, parent string) *Cluster {
@@ -37,8 +38,38 @@ func newCluster(options Options, parent string) *Cluster {
 		must(0, os.Mkdir(filepath.Join(parent, name), 0o700))
 		return "file://" + filepath.Join(parent, name)
 	}
-	return &Cluster{program: options.quorate, dir: filepath.Join(parent, "cluster"),
+	cluster := &Cluster{program: options.quorate, dir: filepath.Join(parent, "cluster"),
 		store: store("backup"), secondStore: store("snapshots"), portBase: options.portBase}
+	if options.servers {
+		cluster.servers = &Servers{}
+	}
+	return cluster
+}
+
+// home returns the directory that holds a replica.
+func (c *Cluster) home(ordinal int) string {
+	if c.servers == nil {
+		return c.dir
+	}
+	return filepath.Join(c.dir, serverName(ordinal))
+}
+
+// firstHome returns the directory for commands and clients. A server may have lost its own.
+func (c *Cluster) firstHome() string {
+	for ordinal := range replicasMax {
+		if c.isServer(ordinal) {
+			return c.home(ordinal)
+		}
+	}
+	return c.home(0)
+}
+
+// disk returns what a replica loses with its disk.
+func (c *Cluster) disk(ordinal int) string {
+	if c.servers == nil {
+		return c.volume(ordinal)
+	}
+	return c.home(ordinal)
 }
 
 // run returns what the command printed and its exit code. After `limit` the command is killed.
@@ -46,7 +77,7 @@ func (c *Cluster) run(limit time.Duration, arguments ...string) (string, int) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	if needsCluster := arguments[0] != "snapshot" || arguments[1] == "create"; needsCluster {
-		arguments = slices.Concat(arguments, []string{"--dir", c.dir})
+		arguments = slices.Concat(arguments, []string{"--dir", c.firstHome()})
 	}
 	command := exec.CommandContext(ctx, c.program, arguments...)
 	command.WaitDelay = time.Second
@@ -58,18 +89,21 @@ func (c *Cluster) clientPort(ordinal int) int { return c.portBase + 10*ordinal }
 func (c *Cluster) peerPort(ordinal int) int   { return c.clientPort(ordinal) + 1 }
 
 func (c *Cluster) url(ordinal int) string {
+	if c.servers != nil {
+		return "https://" + serverAddress(ordinal) + ":2379"
+	}
 	return fmt.Sprint("https://127.0.0.1:", c.clientPort(ordinal))
 }
 
 func (c *Cluster) volume(ordinal int) string {
-	return filepath.Join(c.dir, fmt.Sprint("replica-", ordinal))
+	return filepath.Join(c.home(ordinal), fmt.Sprint("replica-", ordinal))
 }
 
 var endpoint = regexp.MustCompile(`https://[0-9.:]+`)
 
 // endpoints returns those that client.env names now.
 func (c *Cluster) endpoints() []string {
-	text, _ := os.ReadFile(filepath.Join(c.dir, "client.env"))
+	text, _ := os.ReadFile(filepath.Join(c.firstHome(), "client.env"))
 	return endpoint.FindAllString(string(text), -1)
 }
 
@@ -85,7 +119,7 @@ func (c *Cluster) saveLogs(to string) {
 
 // pid returns the process of a replica's "agent" or "etcd", or 0 if it does not run.
 func (c *Cluster) pid(program string, ordinal int) (pid int) {
-	text, _ := os.ReadFile(fmt.Sprintf("%s/cluster/%s-%d.pid", c.dir, program, ordinal))
+	text, _ := os.ReadFile(fmt.Sprintf("%s/cluster/%s-%d.pid", c.home(ordinal), program, ordinal))
 	if _, err := fmt.Sscanf(string(text), "pid %d", &pid); err != nil || !c.owns(pid) {
 		return 0
 	}

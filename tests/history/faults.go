@@ -60,16 +60,24 @@ func (r *Round) inject(action string, ordinal int, random *rand.Rand) {
 		defer r.cluster.fillDisk(ordinal)()
 		time.Sleep(outage)
 	case "power-cut":
+		if r.cluster.servers != nil {
+			r.cluster.cutPowerOfServers(false)
+			break
+		}
 		r.cluster.killAll()
 		r.mustSucceed("up", "--detach")
 	default:
 		if !slices.Contains(damages, action) {
 			panic("unknown action " + action)
 		}
-		signal(syscall.SIGSTOP, agent, member)
+		replacesDisk, server := action == "wipe-volume" || action == "roll-back", 0
+		if replacesDisk {
+			server = r.cluster.serverPid(ordinal)
+		}
+		signal(syscall.SIGSTOP, server, agent, member)
 		r.damage(action, ordinal, random)
-		if action == "wipe-volume" || action == "roll-back" || random.Intn(2) == 0 {
-			killAndAwait(agent, member)
+		if replacesDisk || random.Intn(2) == 0 {
+			killAndAwait(server, agent, member)
 		} else {
 			killAndAwait(member)
 			signal(syscall.SIGCONT, agent)
@@ -90,16 +98,16 @@ func (r *Round) compact() {
 }
 
 func (r *Round) damage(action string, ordinal int, random *rand.Rand) {
-	volume := r.cluster.volume(ordinal)
+	volume, disk := r.cluster.volume(ordinal), r.cluster.disk(ordinal)
 	switch action {
 	case "wipe-etcd":
 		_ = os.RemoveAll(filepath.Join(volume, "etcd"))
 	case "wipe-volume":
-		emptyDirectory(volume)
+		emptyDirectory(disk)
 	case "roll-back":
-		emptyDirectory(volume)
+		emptyDirectory(disk)
 		if older, exists := r.copies.LoadAndDelete(ordinal); exists {
-			_ = copyDirectory(older.(string), volume)
+			_ = copyDirectory(older.(string), disk)
 		}
 	case "cut-db", "flip-db":
 		r.damageFile(filepath.Join(volume, "etcd/member/snap/db"), action == "cut-db", random)
@@ -136,10 +144,11 @@ func (r *Round) copyVolumes() {
 		if _, exists := r.copies.Load(ordinal); exists {
 			continue
 		}
-		pids := []int{r.cluster.pid("agent", ordinal), r.cluster.pid("etcd", ordinal)}
+		pids := []int{r.cluster.serverPid(ordinal), r.cluster.pid("agent", ordinal),
+			r.cluster.pid("etcd", ordinal)}
 		target := must(os.MkdirTemp(r.dir, "copy-"))
 		signal(syscall.SIGSTOP, pids...)
-		if copyDirectory(r.cluster.volume(ordinal), target) == nil {
+		if copyDirectory(r.cluster.disk(ordinal), target) == nil {
 			r.copies.Store(ordinal, target)
 		}
 		signal(syscall.SIGCONT, pids...)

@@ -20,7 +20,7 @@ const volumeSize = "size=4g"
 // mountVolumes gives each replica a file system of its own, in memory.
 func (c *Cluster) mountVolumes() {
 	for ordinal := range replicasMax {
-		volume := c.volume(ordinal)
+		volume := c.disk(ordinal)
 		must(0, os.MkdirAll(volume, 0o700))
 		must(0, syscall.Mount("history", volume, "tmpfs", 0, volumeSize+",mode=0700"))
 	}
@@ -28,19 +28,19 @@ func (c *Cluster) mountVolumes() {
 
 func (c *Cluster) unmountVolumes() {
 	for ordinal := range replicasMax {
-		must(0, syscall.Unmount(c.volume(ordinal), syscall.MNT_DETACH))
+		must(0, syscall.Unmount(c.disk(ordinal), syscall.MNT_DETACH))
 	}
 }
 
 // fillDisk shrinks a volume to what it holds, and returns the function that undoes this.
 func (c *Cluster) fillDisk(ordinal int) (undo func()) {
 	resize := func(size string) error {
-		return syscall.Mount("history", c.volume(ordinal), "tmpfs", syscall.MS_REMOUNT, size)
+		return syscall.Mount("history", c.disk(ordinal), "tmpfs", syscall.MS_REMOUNT, size)
 	}
 	// The kernel refuses a size that the files have outgrown since they were measured.
 	eventually(commandTime, func() bool {
 		var disk syscall.Statfs_t
-		must(0, syscall.Statfs(c.volume(ordinal), &disk))
+		must(0, syscall.Statfs(c.disk(ordinal), &disk))
 		return resize(fmt.Sprint("nr_blocks=", max(1, disk.Blocks-disk.Bfree))) == nil
 	})
 	return func() { must(0, resize(volumeSize)) }
@@ -55,6 +55,9 @@ var partitioning sync.Mutex
 // All members have the same address, and a filter cannot see which process opens a connection. So
 // no member can open one to a peer meanwhile. The others go on with the connections that they have.
 func (c *Cluster) partition(ordinal int) (heal func()) {
+	if c.servers != nil {
+		return partitionServer(ordinal)
+	}
 	partitioning.Lock()
 	drop := func(match ...string) {
 		iptables(append([]string{"--append", "INPUT", "--jump", "DROP", "--protocol", "tcp"},

@@ -24,6 +24,7 @@ type Options struct {
 	settings   []string
 	settleTime time.Duration
 	isolated   bool
+	servers    bool
 }
 
 func parseOptions() Options {
@@ -40,6 +41,7 @@ func parseOptions() Options {
 		"settings of the cluster, with spaces")
 	flag.DurationVar(&o.settleTime, "settle", 5*time.Minute, "time limit for becoming steady")
 	flag.BoolVar(&o.isolated, "isolated", false, "the network and the mounts are this run's own")
+	flag.BoolVar(&o.servers, "servers", false, "run `quorate server` on several machines; needs root")
 	flag.Parse()
 	o.releases, o.settings = strings.Split(*releases, ","), strings.Fields(*settings)
 	if o.seed == 0 {
@@ -61,6 +63,12 @@ func main() {
 	if missed := mistakesMissed(); missed != nil {
 		fmt.Println("the checks are wrong about:", strings.Join(missed, ", "))
 		os.Exit(1)
+	}
+	if options.servers && !options.isolated {
+		fmt.Println("skipped: servers need root, ip and iptables")
+		os.Exit(77)
+	} else if options.servers {
+		makeMachines()
 	}
 	var broken []string
 	for seed := options.seed; seed < options.seed+int64(options.rounds); seed++ {

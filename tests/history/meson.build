@@ -9,3 +9,7 @@ test('history-long', history,
   args: ['-seed', '0', '-rounds', '20'],
   env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
   suite: ['history', 'long'], is_parallel: false, timeout: 7200)
+test('history-servers-long', history,
+  args: ['-servers', '-seed', '0', '-rounds', '20'],
+  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
+  suite: ['history', 'long'], is_parallel: false, timeout: 7200)

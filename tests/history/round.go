@@ -73,6 +73,17 @@ func playRound(options Options, seed int64) Verdict {
 	return r.verdict
 }
 
+// run is Cluster.run for the commands of a step.
+func (r *Round) run(limit time.Duration, command ...string) (string, int) {
+	switch {
+	case r.cluster.servers != nil && command[0] == "up":
+		return r.cluster.foundServers(r.releases[0], r.options.settings)
+	case r.cluster.servers != nil && command[0] == "scale":
+		return r.cluster.scaleServers(limit, r.size, r.releases[0])
+	}
+	return r.cluster.run(limit, command...)
+}
+
 func (r *Round) start() bool {
 	up := []string{"up", "--detach", "--port-base", fmt.Sprint(r.options.portBase),
 		"--etcd", r.releases[0], "--backup", r.cluster.store}
@@ -186,6 +197,9 @@ func (r *Round) membersAgree() bool {
 
 // cleanUp ends the cluster. Of a round that failed it keeps the history, the logs and the journals.
 func (r *Round) cleanUp() {
+	if r.cluster.servers != nil {
+		r.cluster.cutPowerOfServers(true)
+	}
 	r.cluster.killAll()
 	failed := len(r.verdict) > 0
 	if failed {

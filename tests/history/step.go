@@ -43,7 +43,7 @@ func (r *Round) playStep(step Step, random *rand.Rand) bool {
 	commands := slices.Concat(unfinished...)
 	if len(commands) > 0 && commands[0][0] == "scale" {
 		// The command may have ended before it asked, and settling needs to know the size.
-		r.cluster.run(commandTime, "scale", fmt.Sprint(r.size))
+		r.run(commandTime, "scale", fmt.Sprint(r.size))
 	}
 	if !r.settle(step.text) {
 		return false
@@ -120,7 +120,7 @@ func (r *Round) runCommands(commands []Command, kill, disturbed bool, random *ra
 			// Short limits are as likely as long ones, since some commands take milliseconds.
 			limit = time.Duration(1+random.Intn(40<<random.Intn(8))) * time.Millisecond
 		}
-		output, code := r.cluster.run(limit, command...)
+		output, code := r.run(limit, command...)
 		if code == 0 {
 			continue
 		}
@@ -137,7 +137,7 @@ func (r *Round) runCommands(commands []Command, kill, disturbed bool, random *ra
 const commandsSucceed = "a command that nothing disturbs succeeds"
 
 func (r *Round) mustSucceed(command ...string) bool {
-	output, code := r.cluster.run(commandTime, command...)
+	output, code := r.run(commandTime, command...)
 	if code != 0 {
 		r.broken(commandsSucceed, "%s", describeFailure(command, code, output))
 	}

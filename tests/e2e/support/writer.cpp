@@ -31,6 +31,13 @@ Writer::Writer(Clients clients, std::chrono::milliseconds pause)
 
 Writer::~Writer() { stop(); }
 
+void Writer::use(Clients clients) {
+    stop();
+    clients_ = std::move(clients);
+    stopping_ = false;
+    thread_ = std::thread([this] { write(); });
+}
+
 void Writer::stop() {
     stopping_ = true;
     if (thread_.joinable()) thread_.join();
@@ -42,7 +49,8 @@ bool Writer::goes_on(std::size_t more) const {
 }
 
 void Writer::write() {
-    for (std::size_t number = 0; !stopping_; ++number) {
+    while (!stopping_) {
+        const std::size_t number = next_number_++;
         etcd::Client& client = *clients_[number % clients_.size()];
         const auto answer = client.put(key_of(number), value_of(number), put_deadline);
         if (const auto* revision = std::get_if<Revision>(&answer)) {

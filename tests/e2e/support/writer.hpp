@@ -31,7 +31,8 @@ class Writer {
     // Returns after `more` further writes were acknowledged; false: that did not happen in time.
     bool goes_on(std::size_t more = 20) const;
 
-    void stop();                                 // nothing is written after it returns
+    void use(Clients clients);  // goes on with other clients, as after a change of addresses
+    void stop();                // nothing is written after it returns
     Revision newest() const { return newest_; }  // of the acknowledged ones; stopped only
     // The reasons for writes without acknowledgement, each reason once; only after `stop`.
     const std::set<std::string>& failures() const { return failures_; }
@@ -50,6 +51,7 @@ class Writer {
     std::atomic<bool> stopping_ = false;
     std::atomic<std::size_t> acknowledged_ = 0;
     std::vector<std::size_t> numbers_;  // of the acknowledged ones
+    std::size_t next_number_ = 0;
     Revision newest_;
     std::set<std::string> failures_;
     std::string backwards_;

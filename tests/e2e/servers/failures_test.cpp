@@ -1,0 +1,209 @@
+// Servers lose power, addresses, disks and each other.
+#include <signal.h>
+
+#include "tests/e2e/servers/machines.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct FailingServers : Servers {
+    void power_off(const std::string& names) {
+        for (const char name : names)
+            at(name).power_off();
+    }
+    void start(const std::string& names) {
+        for (const char name : names)
+            at(name).start();
+    }
+    void move(char name) { at(name).set_address("10.77.0." + std::to_string(100 + name - 'a')); }
+    static void copy_disk(const fs::path& from, const fs::path& to) {
+        fs::remove_all(to);
+        ASSERT_EQ(run({"cp", "--archive", "--sparse=always", from, to}).status, 0);
+    }
+    fs::path copy_of(char name) { return dir() / ("copy-of-" + at(name).name()); }
+
+    // Server a goes on alone.
+    void rebuild_without_b_and_c() {
+        await("a to give up b and c", [&] {
+            return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
+        });
+        Ran plan;
+        await("a plan", [&] {
+            plan = at('a').quorate({"recover", "plan", "--output", "json"});
+            return plan.status == 0;
+        });
+        at('a').must({"recover", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
+        write_to("a");
+    }
+};
+using LongFailingServers = FailingServers;
+
+// No server knows where the others are, so a person has to give one address.
+TEST_F(FailingServers, ReturnWithNewAddressesAndKeepTheirMembers) {
+    form(3);
+    const std::string member = member_id(at('a'), "b");
+    power_off("abc");
+    for (const char name : std::string("abc"))
+        move(name);
+    at('a').start();
+    at('b').start({"--server", at('a').door()});
+    at('c').start({"--server", at('a').door()});
+    await_steady("abc");
+    write_to("abc");
+    EXPECT_EQ(member_id(at('a'), "b"), member);
+    expect_no_write_lost();
+}
+
+// etcd needs up to a minute to give up its connections to a former address.
+TEST_F(LongFailingServers, GetNewAddressesWhileTheyRun) {
+    form(3);
+    const std::string member = member_id(at('a'), "b");
+    for (const char name : std::string("abc")) {
+        move(name);
+        write_to(at(name).name());
+        await_steady("abc");
+    }
+    EXPECT_EQ(member_id(at('a'), "b"), member);
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, MoveFromIpv6ToIpv4) {
+    for (const char* address : {"fd77::1", "fd77::2", "fd77::3"})
+        add_machine(address);
+    form(3);
+    power_off("abc");
+    int host = 0;
+    for (const char name : std::string("abc"))
+        at(name).set_address("10.77.0." + std::to_string(++host));
+    for (const char name : std::string("abc"))
+        at(name).start({"--server", at('c').door()});
+    await_steady("abc");
+    write_to("abc");
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, ServeWhenTwoOfThreeReturnFromAPowerCut) {
+    form(3);
+    std::string names = "abc";
+    for (int cut = 0; cut < 50; ++cut) {
+        power_off("abc");
+        std::ranges::next_permutation(names);
+        start(names.substr(0, 2));
+        write_to(names.substr(0, 2));
+    }
+    start(names.substr(2));
+    await_steady("abc");
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, ReplaceOneThatIsOffAndKeepItOutWhenItReturns) {
+    form(3);
+    at('b').power_off();
+    write_to("ac");
+    at('a').must({"server", "remove", "b"});
+    join(add_machine(), at('c'));
+    await_steady("acd");
+
+    at('b').start();
+    at('b').await_line("was removed from its cluster");
+    await_steady("acd");
+    write_to("d");
+    expect_no_write_lost();
+}
+
+TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
+    form(3);
+    write_to("a");  // so that a has every acknowledged write
+    power_off("bc");
+    expect_one_line(at('a').quorate({"server", "give-up", "b"}), 5, {});
+    rebuild_without_b_and_c();
+    start("bc");
+    await_steady("abc");
+    write_to("bc");
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, StaySplitFromLostOnesThatStillServe) {
+    form(3);
+    write_to("a");
+    at('a').set_link(false);
+    writer().stop();
+    await("a to give up b and c", [&] {
+        return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
+    });
+    write_to("bc");
+    at('a').set_link(true);
+    at('b').await_line("the cluster is split");
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, JoinAgainWithANewDisk) {
+    form(3);
+    for (const char name : std::string("abc")) {
+        const std::string old_id = member_id(at(name), at(name).name());
+        at(name).power_off();
+        fs::remove_all(at(name).dir());
+        at(name).start();
+        at(name).await_line(" serves: ");
+        await_steady("abc");
+        EXPECT_NE(member_id(at(name), at(name).name()), old_id);
+    }
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, ReplaceTheMemberOfADiskThatWentBack) {
+    form(3);
+    const std::string old_id = member_id(at('a'), "b");
+    at('b').power_off();
+    copy_disk(at('b').dir(), copy_of('b'));
+    at('b').start();
+    await_steady("abc");
+    write_to("b");
+    at('b').power_off();
+    copy_disk(copy_of('b'), at('b').dir());
+    at('b').start();
+    at('b').await_line(" serves: ");
+    await_steady("abc");
+    EXPECT_NE(member_id(at('a'), "b"), old_id);
+    expect_no_write_lost();
+}
+
+// Nothing is left that could show the later writes.
+TEST_F(LongFailingServers, GoOnFromCopiesOfAllDisks) {
+    form(3);
+    writer().stop();
+    power_off("abc");
+    for (const char name : std::string("abc"))
+        copy_disk(at(name).dir(), copy_of(name));
+    start("abc");
+    await_steady("abc");
+    power_off("abc");
+    for (const char name : std::string("abc"))
+        copy_disk(copy_of(name), at(name).dir());
+    start("abc");
+    await_steady("abc");
+    write_to("abc");
+    expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, StartNoEtcdOnACopyOfAMachine) {
+    form(3);
+    const std::string member = member_id(at('a'), "b");
+    Machine& copy = add_machine();
+    at('b').power_off();
+    copy_disk(at('b').dir(), copy.dir());
+    at('b').start();
+    await_steady("abc");
+
+    copy.start({"--name", "b"});
+    copy.await_line("is a copy of the server that runs at " + at('b').address());
+    write_to("b");
+    EXPECT_EQ(copy.etcd_pid(), 0);
+    EXPECT_EQ(member_id(at('a'), "b"), member);
+    expect_no_write_lost();
+}
+
+}  // namespace
+}  // namespace quorate::e2e

@@ -1,0 +1,180 @@
+// The commands of every place, run on servers, and real clients of servers.
+#include <signal.h>
+
+#include <iterator>
+#include <sstream>
+
+#include "core/rules/etcd_versions.hpp"
+#include "tests/e2e/servers/machines.hpp"
+#include "tests/e2e/support/control_plane.hpp"
+#include "tests/e2e/support/patroni.hpp"
+
+namespace quorate::e2e {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct OperatedServers : Servers {
+    Ran etcdctl(const Machine& server, const std::string& words) {
+        return run({"sh", "-ec", text_of(server.layout().client_env()) + "etcdctl " + words});
+    }
+    static std::string arguments_of_etcd(const Machine& server) {
+        return text_of("/proc/" + std::to_string(server.etcd_pid()) + "/cmdline");
+    }
+};
+using LongOperatedServers = OperatedServers;
+
+TEST_F(OperatedServers, ReloadWithoutARestartOfEtcdAndChangeASettingTogether) {
+    form(2);
+    const pid_t etcd = at('a').etcd_pid();
+    at('a').server().signal(SIGHUP);
+    await("the reloaded server", [&] {
+        const std::string said = at('a').said();
+        return said.find(" serves: ", said.find("reloading")) != std::string::npos;
+    });
+    await_steady("ab");
+    EXPECT_EQ(at('a').etcd_pid(), etcd);
+
+    at('b').must({"set", "quota=3GiB"});
+    EXPECT_NE(arguments_of_etcd(at('a')).find("3221225472"), std::string::npos);
+    EXPECT_NE(at('b').must({"explain", "--replica", "0"}).find("replica 0"), std::string::npos);
+    expect_no_write_lost();
+}
+
+// strace delays the syncs of the server and of all that it starts.
+TEST_F(LongOperatedServers, AdaptToSlowDisks) {
+    if (run({"sh", "-c", "command -v strace"}).status != 0) GTEST_SKIP() << "no strace";
+    form(3, {"--set", "high_water_period=5m", "--set", "authority_ttl=10s"});  // the defaults
+    const auto slow_down = [&](Machine& server) {
+        server.power_off();
+        server.start({}, {"strace", "--follow-forks", "--seccomp-bpf", "--output=/dev/null",
+                          "--trace=fsync,fdatasync", "--inject=fsync,fdatasync:delay_exit=200ms"});
+        await_steady("abc");
+    };
+    const auto leader = [&] {
+        for (const auto& member : status(at('b')).value("members", nlohmann::json::array()))
+            if (member["leader"]) return member;
+        return nlohmann::json::object();
+    };
+    slow_down(at('a'));
+    ASSERT_EQ(etcdctl(at('b'), "move-leader " + member_id(at('b'), "a")).status, 0);
+    at('a').await_line("leads now, since its disk is faster");
+    EXPECT_NE(at('b').must({"status"}).find("a: its disk is slow"), std::string::npos);
+
+    slow_down(at('b'));
+    slow_down(at('c'));
+    await("longer timings", [&] { return status(at('a'))["operation"].is_object(); });
+    for (const char name : std::string("abc"))
+        await("the restart of etcd", [&] {
+            return arguments_of_etcd(at(name)).find("--election-timeout=2500") != std::string::npos;
+        });
+    await("the end of the restarts", [&] { return status(at('a'))["phase"] == "steady"; });
+    const auto term = leader()["raft_term"];
+    EXPECT_TRUE(writer().goes_on(100));
+    EXPECT_EQ(leader()["raft_term"], term);
+    expect_no_write_lost();
+}
+
+TEST_F(LongOperatedServers, NeedNoKeyOfEtcd) {
+    form(3);
+    writer().stop();
+    ASSERT_EQ(etcdctl(at('a'), "del --from-key ''").status, 0);
+    at('b').must({"auth", "enable"});
+    for (const char name : std::string("abc"))
+        at(name).power_off();
+    for (const char name : std::string("abc"))
+        at(name).start();
+    await_steady("abc");
+    join(add_machine(), at('c'));
+    EXPECT_EQ(etcdctl(at('d'), "get --from-key '' --keys-only").out, "");
+}
+
+TEST_F(LongOperatedServers, RestoreASnapshotAndFoundAnotherClusterWithIt) {
+    form(3);
+    const std::string store = "file://" + (dir() / "store").string();
+    fs::create_directory(dir() / "store");
+    writer().stop();
+    at('a').must({"snapshot", "create", store});
+    ASSERT_EQ(etcdctl(at('a'), "del --prefix /written/").status, 0);
+    const auto plan =
+        nlohmann::json::parse(at('b').must({"restore", "plan", store, "--output", "json"}));
+    at('b').must({"restore", "apply", "--token", plan["token"]});
+    await_steady("abc");
+    EXPECT_EQ(writer().missing(), "");
+
+    Machine& other = add_machine();
+    found(other, {"--from", store});
+    await_steady("d");
+    EXPECT_NE(etcdctl(other, "get --prefix /written/ --limit 1").out, "");
+}
+
+TEST_F(LongOperatedServers, ReplaceTheirCaAndAdmitAServerAfterwards) {
+    form(2);
+    writer().stop();
+    at('b').must({"certificates", "rotate", "--authority"});
+    at('a').must({"certificates", "rotate", "--authority", "--finish"});
+    join(add_machine(), at('a'));
+    await_steady("abc");
+    EXPECT_NE(etcdctl(at('c'), "get --prefix /written/ --limit 1").out, "");
+}
+
+TEST_F(LongOperatedServers, UpgradeEtcdAlsoForALaterJoinWithANewDisk) {
+    const Version now = etcd_release()->version;
+    const xv::Release* next = etcd_release("3." + std::to_string(now.minor + 1));
+    if (next == nullptr) GTEST_SKIP() << "there is no newer etcd";
+    form(3);
+    at('c').must({"upgrade", "--etcd", next->etcd});
+    at('b').power_off();
+    fs::remove_all(at('b').dir());
+    at('b').start();
+    at('b').await_line(" serves: ");
+    await_steady("abc");
+    for (const auto& member : status(at('a'))["members"].get<std::vector<nlohmann::json>>())
+        EXPECT_EQ(member["etcd_version"], to_text(next->version));
+    expect_no_write_lost();
+}
+
+TEST_F(LongOperatedServers, ServeAnApiServerWhileEachRestarts) {
+    if (ControlPlane::programs().empty())
+        GTEST_SKIP() << "no Kubernetes: run tools/kube-versions ci";
+    form(3);
+    const std::string printed = at('a').must({"client", "add", "kube-apiserver"});
+    std::istringstream line(printed.substr(printed.find("--etcd-servers")));
+    ControlPlane kube(dir());
+    kube.start_api_server(Words(std::istream_iterator<std::string>(line), {}));
+    for (const char name : std::string("abc")) {
+        EXPECT_EQ(at(name).server().stop(SIGTERM), 0);
+        const Ran created = kube.kubectl({"create", "namespace", "without-" + at(name).name()});
+        EXPECT_EQ(created.status, 0) << created.err;
+        at(name).start();
+        await_steady("abc");
+    }
+    expect_no_write_lost();
+}
+
+TEST_F(LongOperatedServers, KeepPatroniItsPrimaryWhileEachLosesItsDisk) {
+    if (Patroni::is_too_old()) GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH";
+    form(3);
+    std::ofstream(dir() / "password") << "s3cret\n";
+    Patroni patroni(dir() / "patroni");
+    const std::string settings =
+        at('a').must({"client", "add", "patroni", "--password-file", dir() / "password", "--to",
+                      dir() / "etcd", "--group", Patroni::group()});
+    at('a').must({"auth", "enable"});
+    patroni.start(settings, "ttl: 30, retry_timeout: 10");  // its defaults
+    for (std::size_t loss = 0; loss < 20; ++loss) {
+        ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+        Machine& server = at("abc"[loss % 3]);
+        server.power_off();
+        fs::remove_all(server.dir());
+        server.start();
+        server.await_line(" serves: ");
+        await_steady("abc");
+    }
+    ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    EXPECT_FALSE(patroni.has_changed_its_timeline()) << patroni.log();
+    expect_no_write_lost();
+}
+
+}  // namespace
+}  // namespace quorate::e2e

@@ -1,0 +1,97 @@
+// Patroni with its PostgreSQL. Neither runs as root, so then they drop their privileges.
+#pragma once
+
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+
+#include <fstream>
+#include <sstream>
+
+#include "tests/e2e/support/cluster.hpp"
+#include "tests/support/free_port.hpp"
+
+namespace quorate::e2e {
+
+class Patroni {
+  public:
+    explicit Patroni(std::filesystem::path dir) : dir_(std::move(dir)) {
+        std::filesystem::create_directory(dir_);
+        std::filesystem::permissions(dir_.parent_path(), std::filesystem::perms::others_exec,
+                                     std::filesystem::perm_options::add);
+        std::filesystem::permissions(dir_, std::filesystem::perms::all);
+    }
+    // A Patroni that is paused leaves its PostgreSQL running.
+    ~Patroni() {
+        process_.stop(SIGTERM);
+        const pid_t postgres = std::atoi(text_of(dir_ / "data/postmaster.pid").c_str());
+        if (postgres > 0 && ::kill(postgres, SIGQUIT) == 0)
+            eventually([&] { return !alive(postgres); });
+    }
+
+    // For the etcd under test (docs/machine/clients.md).
+    static bool is_too_old() {
+        return etcd_release()->version >= Version{3, 5, 0} &&
+               run({"patroni", "--version"}).out.starts_with("patroni 3.");
+    }
+
+    static std::string group() {
+        return ::getgrgid(::geteuid() == 0 ? ::getpwnam(user)->pw_gid : ::getegid())->gr_name;
+    }
+    void start(const std::string& etcd_settings,
+               const std::string& timings = "ttl: 300, retry_timeout: 100") {
+        const std::filesystem::path programs =
+            std::filesystem::directory_iterator("/usr/lib/postgresql")->path() / "bin";
+        const std::string postgres = "127.0.0.1:" + std::to_string(free_port());
+        std::ofstream(dir_ / "patroni.yml")
+            << "scope: pg\nname: n1\nrestapi: {listen: " << api_ << ", connect_address: " << api_
+            << "}\nbootstrap:\n  dcs: {loop_wait: 1, " << timings
+            << "}\n"
+               "  initdb: [no-sync]\n  pg_hba: [host all all 127.0.0.1/32 trust]\n"
+               "postgresql:\n  listen: "
+            << postgres << "\n  connect_address: " << postgres << "\n  data_dir: " << dir_ / "data"
+            << "\n  bin_dir: " << programs << "\n  pgpass: " << dir_ / "pgpass"
+            << "\n  parameters: {unix_socket_directories: '', fsync: 'off'}\n"
+               "  authentication: {superuser: {username: postgres}, replication: {username: r}}\n"
+            << etcd_settings << "  password: s3cret\n";
+        restart();
+    }
+    void restart() {
+        if (process_.pid() != 0) process_.stop(SIGTERM);
+        std::vector<std::string> command{"patroni", dir_ / "patroni.yml"};
+        if (::geteuid() == 0)
+            command.insert(command.begin(), {"setpriv", std::string("--reuid=") + user,
+                                             "--regid=" + group(), "--clear-groups"});
+        process_.start(command, dir_ / "patroni.log");
+    }
+    Ran control(const std::string& verb) const {
+        return run({"patronictl", "--config-file", dir_ / "patroni.yml", verb, "--wait"});
+    }
+    // It reaches etcd, and holds the leader key, in several more of its cycles.
+    bool goes_on_leading() const {
+        const std::size_t before = cycles_as_leader();
+        return eventually([&] { return cycles_as_leader() >= before + 3; });
+    }
+    bool has_changed_its_timeline() const {
+        return std::filesystem::exists(dir_ / "data/pg_wal/00000002.history");
+    }
+
+    std::string log() const { return text_of(dir_ / "patroni.log"); }
+
+  private:
+    std::size_t cycles_as_leader() const {
+        std::istringstream lines(log());
+        std::size_t cycles = 0;
+        for (std::string line; std::getline(lines, line);)
+            cycles += line.ends_with("the leader with the lock") ? 1U : 0U;
+        return cycles;
+    }
+
+    static constexpr const char* user = "nobody";
+
+    std::filesystem::path dir_;
+    std::string api_ = "127.0.0.1:" + std::to_string(free_port());
+    Process process_;
+};
+
+}  // namespace quorate::e2e
