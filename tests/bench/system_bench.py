@@ -51,13 +51,13 @@ def free_base(count=100):
     raise RuntimeError("no free range of ports")
 
 
-def until(what, check):
-    """Polls every 5 ms; the same for both sides, so that it cancels out in a ratio."""
+def until(what, check, period_s=0.005):
+    """Polls; the same for both sides, so that it cancels out in a ratio."""
     end = time.monotonic() + DEADLINE_S
     while time.monotonic() < end:
         if check():
             return
-        time.sleep(0.005)  # the poll period; not a wait for a fixed time
+        time.sleep(period_s)  # the poll period; not a wait for a fixed time
     raise RuntimeError(f"timed out: {what}")
 
 
