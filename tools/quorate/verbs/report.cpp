@@ -202,6 +202,8 @@ void add_report_also_of_files(const Verb& program) {
     kubernetes->add_options_beside_paths(verb);
     verb.runs([arguments, kubernetes] {
         const std::string dir = arguments->dir.empty() ? default_dir() : arguments->dir;
+        if (!kubernetes->is_given() && arguments->paths.empty() && is_installed(home_at(dir)))
+            if (auto home = must_be_home(home_at(dir)); !home) return not_running(home.error());
         // The other journals of a server's cluster are on other machines.
         if (!kubernetes->is_given() && arguments->paths.empty() && is_server(home_at(dir))) {
             arguments->locator = locator_of_directory(dir);
