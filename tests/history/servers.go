@@ -58,6 +58,12 @@ func (c *Cluster) serverPid(ordinal int) int {
 	return 0
 }
 
+// keepsServer says whether a server runs, or is about to be started again.
+func (c *Cluster) keepsServer(ordinal int) bool {
+	_, isKept := c.servers.processes.Load(ordinal)
+	return isKept
+}
+
 func (c *Cluster) isServer(ordinal int) bool {
 	_, err := os.Stat(filepath.Join(c.home(ordinal), "cluster/server.json"))
 	return err == nil
@@ -112,15 +118,19 @@ func (c *Cluster) foundServers(etcd string, settings []string) (string, int) {
 func (c *Cluster) scaleServers(limit time.Duration, size int, etcd string) (string, int) {
 	end := time.Now().Add(limit)
 	for ordinal := replicasMax - 1; ordinal >= size; ordinal-- {
-		if _, runs := c.servers.processes.Load(ordinal); runs {
-			output, code := c.run(time.Until(end), "server", "remove", serverName(ordinal))
-			if code != 0 {
-				return output, code
-			}
+		if !c.keepsServer(ordinal) {
+			continue
+		}
+		output, code := c.run(time.Until(end), "server", "remove", serverName(ordinal))
+		if code != 0 {
+			return output, code
+		}
+		if !eventually(time.Until(end), func() bool { return !c.keepsServer(ordinal) }) {
+			return "", exitKilled
 		}
 	}
 	for ordinal := 1; ordinal < size; ordinal++ {
-		if _, runs := c.servers.processes.Load(ordinal); !runs {
+		if !c.keepsServer(ordinal) {
 			c.startServer(ordinal, "--server", "https://"+serverAddress(0)+":2382",
 				"--token", serverToken, "--etcd", etcd, "--start-over")
 		}

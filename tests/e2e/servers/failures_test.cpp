@@ -35,7 +35,6 @@ struct FailingServers : Servers {
             return plan.status == 0;
         });
         at('a').must({"recover", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
-        write_to("a");
     }
 };
 using LongFailingServers = FailingServers;
@@ -119,6 +118,7 @@ TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
     power_off("bc");
     expect_one_line(at('a').quorate({"server", "give-up", "b"}), 5, {});
     rebuild_without_b_and_c();
+    write_to("a");
     start("bc");
     await_steady("abc");
     write_to("bc");
@@ -127,15 +127,37 @@ TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
 
 TEST_F(LongFailingServers, StaySplitFromLostOnesThatStillServe) {
     form(3);
-    write_to("a");
-    at('a').set_link(false);
-    writer().stop();
-    await("a to give up b and c", [&] {
-        return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
-    });
     write_to("bc");
+    at('a').set_link(false);
+    rebuild_without_b_and_c();
+    const auto takes_a_write = [&](char name) {
+        const fs::path pki = at(name).layout().pki();
+        return at(name)
+                   .run_here({"etcdctl", "--endpoints", "https://127.0.0.1:2379", "--cacert",
+                              pki / "ca.crt", "--cert", pki / "client.crt", "--key",
+                              pki / "client.key", "put", "side", at(name).name()})
+                   .status == 0;
+    };
+    await("a write to a", [&] { return takes_a_write('a'); });
+    const pid_t etcd_of_a = at('a').etcd_pid();
+    const pid_t etcd_of_b = at('b').etcd_pid();
+
     at('a').set_link(true);
-    at('b').await_line("the cluster is split");
+    for (const char name : std::string("abc"))
+        at(name).await_line("the cluster is split");
+    ASSERT_TRUE(writer().goes_on(1'000));  // long enough for the members to meet
+    EXPECT_TRUE(takes_a_write('a'));
+    EXPECT_EQ(at('a').etcd_pid(), etcd_of_a);
+    EXPECT_EQ(at('b').etcd_pid(), etcd_of_b);
+
+    // The manual's way out.
+    at('a').must({"server", "leave", "--alone"});
+    Words again = invitation(at('b'));
+    again.push_back("--start-over");
+    at('a').start(again);
+    at('a').await_line(" serves: ");
+    await_steady("abc");
+    write_to("a");
     expect_no_write_lost();
 }
 
