@@ -16,7 +16,7 @@ import sys
 ALLOWED = [
     # memory, and what a compiler calls on its own
     r"operator (new|delete)(\[\])?\(.*\)",
-    r"mem(cpy|move|set|cmp|chr)|strlen|strcmp|bcmp",
+    r"mem(cpy|move|set|cmp|chr)|strlen|strcmp|bcmp|__popcountdi2",
     r"_Unwind_Resume|__gxx_personality_v0|__cxa_\w+|_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|__dso_handle",
     r"std::terminate\(\)|vtable for __cxxabiv1::.*|__once_\w+",
     # strings and vectors: growth, and the abort when they are misused
@@ -44,8 +44,8 @@ ALLOWED_TO_SIM = [
     r"snprintf|__snprintf_chk|strtoull?",
     # what memory holds before it is written: differs on purpose when a life is run a second time
     r"mallopt",
-    # counting bits, stable sorting, the errors of misused values
-    r"__popcountdi2|std::nothrow|std::__throw_(bad_function_call|bad_cast)\(\)",
+    # stable sorting, the errors of misused values
+    r"std::nothrow|std::__throw_(bad_function_call|bad_cast)\(\)",
 ]
 # Lives in parallel, one world per thread. No world knows of another.
 BESIDE_EACH_OTHER = re.compile(r"pthread_mutex_(un)?lock|std::__throw_system_error\(.*\)|(typeinfo for )?std::thread::.*")

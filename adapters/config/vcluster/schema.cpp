@@ -51,6 +51,8 @@ struct Elsewhere {
 };
 constexpr Elsewhere settings_elsewhere[] = {
     {"snapshot_count", "set controlPlane.backingStore.etcd.embedded.snapshotCount instead"},
+    {"election_timeout", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
+    {"election_timeout_max", "only servers raise their election timeout"},
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
     {"quota", "it follows from the size of the volume, or from --quota-backend-bytes in extraArgs"},
     {"peers_over", "agents in pods always use tcp; remove this setting"},
