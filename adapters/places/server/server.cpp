@@ -158,12 +158,22 @@ class Server {
         QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
         QUORATE_TRY(write_local_server(layout_, now));
         QUORATE_TRY(remember_membership(layout_, now));
-        std::string urls;
-        for (const auto& [replica, address] : now.addresses)
-            urls += (urls.empty() ? "" : ",") + url_of(address, now.options.port_base);
-        QUORATE_TRY(machine::write_client_env(layout_, true, urls));
         local_ = std::move(now);
         has_followed_ = true;
+        return {};
+    }
+
+    // Only the servers whose members vote and stay: a learner refuses the requests of clients.
+    Result<void> follow_endpoints() {
+        const consensus::ServerView view = replication_.view();
+        std::string urls;
+        for (const Ordinal replica : view.acceptors)
+            if (const std::string* address = view.addresses.find(replica);
+                address != nullptr && view.state->desired.includes(replica))
+                urls += (urls.empty() ? "" : ",") + url_of(*address, local_.options.port_base);
+        if (urls.empty() || urls == endpoints_) return {};
+        QUORATE_TRY(machine::write_client_env(layout_, true, urls));
+        endpoints_ = urls;
         return {};
     }
 
@@ -185,7 +195,8 @@ class Server {
     // After a failure, the next tick tries again.
     void follow() {
         if (!present(layout_.server())) return;
-        for (const Result<void>& followed : {follow_addresses(), follow_state()})
+        for (const Result<void>& followed :
+             {follow_addresses(), follow_endpoints(), follow_state()})
             if (!followed) print(text_of(followed.error()));
     }
 
@@ -211,6 +222,7 @@ class Server {
     std::optional<process::RecordedProcess> etcd_;
 
     std::map<std::string, Instant> printed_;  // until when each is not repeated
+    std::string endpoints_;                   // in client.env
     std::string trouble_;
     std::uint32_t voters_ = 0;  // as last printed
     bool serves_ = false;
