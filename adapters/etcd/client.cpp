@@ -37,6 +37,17 @@ Answer<pb::RangeResponse> linearizable_read(Link& link, gpr_timespec until) {
     return call(link, methods::range, request, until);
 }
 
+// True only if this member has not compacted up to `at`. A learner answers too.
+bool has_history_before(Revision at, Link& link, gpr_timespec until) {
+    if (at.value < 2) return false;  // revision 0 would mean "now"
+    pb::RangeRequest request;
+    request.set_key(std::string(1, '\0'));
+    request.set_revision(at.value - 1);
+    request.set_serializable(true);
+    request.set_count_only(true);
+    return std::holds_alternative<pb::RangeResponse>(call(link, methods::range, request, until));
+}
+
 // etcd looks at permissions after the read went through a quorum (v3.6.16 v3_server.go Range), so
 // that refusal proves the same.
 template <class T>
@@ -329,6 +340,10 @@ Answer<ContentHash> Client::latest_of(Revision at, Span deadline,
                                       const std::function<Answer<ContentHash>(Revision)>& ask) {
     auto answer = ask(at);
     if (at == Revision{} || status(deadline).revision != at) return answer;
+    // A second hash would read the whole database again.
+    if (std::holds_alternative<ContentHash>(answer) &&
+        has_history_before(at, *wire_->link, deadline_after(deadline)))
+        return answer;
     auto now = ask(Revision{});
     const auto* one = std::get_if<ContentHash>(&answer);
     const auto* other = std::get_if<ContentHash>(&now);
