@@ -116,6 +116,13 @@ Result<std::vector<NamedClient>> named_clients(const fs::path& pki) {
     return clients;
 }
 
+Result<void> note_client(const fs::path& pki, const NamedClient& client) {
+    QUORATE_TRY(make_directory(pki / "clients"));
+    const std::string line = json_line(
+        {{"directory", client.directory.string()}, {"uses_gateway", client.uses_gateway}});
+    return replace_file(file_of_client(pki, client.name), line + "\n");
+}
+
 Result<void> add_client(const fs::path& pki, const NamedClient& client, const std::string& group) {
     const auto turn = take_turn(pki);
     if (!turn) return tl::unexpected(turn.error());
@@ -126,11 +133,7 @@ Result<void> add_client(const fs::path& pki, const NamedClient& client, const st
     const gid_t readers = group.empty() ? 0 : QUORATE_TRY(id_of_group(group));
     if (!present(client.directory)) QUORATE_TRY(make_directory(client.directory));
     if (!group.empty()) QUORATE_TRY(share_with(readers, client.directory));
-    QUORATE_TRY(make_directory(pki / "clients"));
-    QUORATE_TRY(replace_file(file_of_client(pki, client.name),
-                             json_line({{"directory", client.directory.string()},
-                                        {"uses_gateway", client.uses_gateway}}) +
-                                 "\n"));
+    QUORATE_TRY(note_client(pki, client));
     return renew_client(client, ca, group.empty() ? Reissue::when_needed : Reissue::now,
                         clock::wall());
 }

@@ -35,6 +35,8 @@ Result<std::vector<NamedClient>> named_clients(const std::filesystem::path& pki)
 // such group, or the directory holds other files or can be changed by other users.
 Result<void> add_client(const std::filesystem::path& pki, const NamedClient& client,
                         const std::string& group);
+// Only notes the client, so that it is renewed from now on. It checks nothing.
+Result<void> note_client(const std::filesystem::path& pki, const NamedClient& client);
 // Ends the renewal. The files stay, and so the certificate is valid until it expires.
 Result<void> remove_client(const std::filesystem::path& pki, const std::string& name);
 

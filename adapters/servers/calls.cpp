@@ -1,8 +1,11 @@
 #include "adapters/servers/calls.hpp"
 
+#include <fstream>
+
 #include <openssl/ssl.h>
 
 #include "adapters/base/warn.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -70,6 +73,27 @@ Result<consensus::SharedState> make_change(const machine::Layout& layout, consen
 Result<consensus::ServerView> ask_view(const machine::Layout& layout,
                                        const consensus::ViewRequest& request) {
     return ask_here<consensus::ServerView>(layout, {request}, Span{});
+}
+
+std::string names_of_servers(const consensus::SharedState& state,
+                             const std::vector<Ordinal>& replicas, const char* separator) {
+    std::string text;
+    for (const Ordinal replica : replicas) {
+        const consensus::ListedServer* server = state.servers.find(replica);
+        text += (text.empty() ? "" : separator) +
+                (server == nullptr ? std::to_string(replica.value) : server->name);
+    }
+    return text;
+}
+
+std::string advertised_client_url(const machine::Layout& layout, Ordinal self) {
+    const auto etcd = process::running_process(layout.etcd_pid(self));
+    if (!etcd) return "";
+    constexpr std::string_view flag = "--advertise-client-urls=";
+    std::ifstream arguments("/proc/" + std::to_string(etcd->pid()) + "/cmdline");
+    for (std::string argument; std::getline(arguments, argument, '\0');)
+        if (argument.starts_with(flag)) return argument.substr(flag.size());
+    return "";
 }
 
 http::Page page_of(const Result<std::string>& answer) {

@@ -20,6 +20,10 @@ inline constexpr std::size_t shared_files_size_max = 48 << 10;
 inline constexpr std::size_t letter_messages_max = 8;
 inline constexpr std::size_t packet_size_max = 512 << 10;
 
+// Such as "b and c"; a replica that is not listed is named by its ordinal.
+std::string names_of_servers(const consensus::SharedState& state,
+                             const std::vector<Ordinal>& replicas, const char* separator = " and ");
+
 // ---- on this machine
 
 // Two rounds on slow disks. An agent expects no call of its store to take longer.
@@ -35,12 +39,20 @@ Result<consensus::SharedState> make_change(const machine::Layout& layout, consen
 Result<consensus::ServerView> ask_view(const machine::Layout& layout,
                                        const consensus::ViewRequest& request = {});
 
+// What the running etcd has put into the member list for clients. It cannot change that without a
+// restart. Empty: none runs.
+std::string advertised_client_url(const machine::Layout& layout, Ordinal self);
+
 // ---- at a door
 
 // Anybody may post to the first path, and only a server of the cluster to the others.
 inline constexpr std::string_view join_path = "/join";  // a Proven Hello or JoinRequest
 inline constexpr std::string_view letter_path = "/letter";
 inline constexpr std::string_view ping_path = "/ping";
+// Takes the address of a machine that asks to join. Answers with the first of its ports that is
+// closed for that server, in decimal, or with nothing.
+inline constexpr std::string_view try_ports_path = "/try-ports";
+inline constexpr std::string_view client_url_path = "/etcd/client-url";  // advertised_client_url()
 // These are passed on to the agent there (adapters/api/client.hpp).
 inline constexpr std::string_view status_path = "/agent/status";
 inline constexpr std::string_view request_path = "/agent/request";

@@ -10,11 +10,15 @@
 #include "core/base/limits.hpp"
 #include "core/wire/consensus.hpp"
 
+namespace quorate::pki {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NamedClient, name, uses_gateway, directory)
+}  // namespace quorate::pki
+
 namespace quorate::servers {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ServerOptions, name, bind, advertise, tls_names, etcd, doors,
                                    config_dir, port_base)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, options, token, mount)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, options, token, mount, clients)
 
 namespace {
 

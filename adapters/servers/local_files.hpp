@@ -12,6 +12,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/pki/clients.hpp"
 #include "core/consensus/contacts.hpp"
 
 namespace quorate::servers {
@@ -51,9 +52,10 @@ Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& 
 Result<void> write_acceptor(const machine::Layout& layout, const consensus::Acceptor& acceptor);
 
 struct Membership {
-    ServerOptions options;  // its doors include the addresses of all other servers
-    std::string token;      // the long-lived one
-    std::string mount;      // mount_of() the server's directory
+    ServerOptions options;                  // its doors include the addresses of all other servers
+    std::string token;                      // the long-lived one
+    std::string mount;                      // mount_of() the server's directory
+    std::vector<pki::NamedClient> clients;  // whose certificates this server renews
     bool operator==(const Membership&) const = default;
 };
 

@@ -43,7 +43,8 @@ struct HelloReply {
     std::string cluster;     // its name; empty: this machine waits for a cluster too
     std::string cas;         // PEM
     Instant wall;
-    bool serves = false;  // so all its ports are open
+    bool serves = false;    // so all its ports are open
+    Addresses others = {};  // of the other acceptors that answer it
 };
 struct JoinRequest {
     std::string name;

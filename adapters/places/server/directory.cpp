@@ -1,5 +1,7 @@
 #include "adapters/places/server/directory.hpp"
 
+#include <algorithm>
+
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/set_aside.hpp"
@@ -32,8 +34,11 @@ Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout
 
 Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
                                                 const std::string& reason) {
-    const std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
+    std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
     if (names.empty()) return std::filesystem::path();
+    // The lock is in this one, and keeps other processes away only while they can find it.
+    std::ranges::stable_partition(
+        names, [&](const std::string& name) { return layout.root() / name != layout.cluster(); });
     const std::filesystem::path folder =
         former_servers(layout) /
         QUORATE_TRY(free_name(former_servers(layout), "", reason, clock::wall()));
@@ -87,7 +92,14 @@ bool is_marked_as_removed(const machine::Layout& layout) {
 
 Result<void> unmark(const machine::Layout& layout) { return remove_tree(removal_mark(layout)); }
 
-Result<std::filesystem::path> set_server_aside(const machine::Layout& layout) {
+Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout) {
+    if (!present(layout.cluster())) return set_entries_aside(layout, "removed");
+    const machine::FileLock lock = QUORATE_TRY(machine::FileLock::attempt(layout.up_lock()));
+    return set_server_aside(layout, lock);
+}
+
+Result<std::filesystem::path> set_server_aside(const machine::Layout& layout,
+                                               const machine::FileLock&) {
     if (const auto server = read_local_server(layout)) {
         QUORATE_TRY(forget_membership(server->options.config_dir));
         QUORATE_TRY(end_leftovers(layout));

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <functional>
 
+#include "adapters/machine/file_lock.hpp"
 #include "adapters/machine/layout.hpp"
 #include "core/consensus/joining.hpp"
 
@@ -27,8 +28,11 @@ Result<void> mark_as_removed(const machine::Layout& layout);
 bool is_marked_as_removed(const machine::Layout& layout);
 Result<void> unmark(const machine::Layout& layout);
 
-// Stops the etcd of a directory that is marked, and sets all its data aside. No server may run
-// there. Returns the folder; empty: that was done before.
-Result<std::filesystem::path> set_server_aside(const machine::Layout& layout);
+// Stops the etcd of a directory that is marked, and sets all its data aside. Returns the
+// folder; empty: that was done before. `lock`: Layout::up_lock(), which a server holds.
+Result<std::filesystem::path> set_server_aside(const machine::Layout& layout,
+                                               const machine::FileLock& lock);
+// The same for a server that does not run, and so cannot do it. Refused: it runs.
+Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout);
 
 }  // namespace quorate::servers

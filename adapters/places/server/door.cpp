@@ -1,5 +1,6 @@
 #include "adapters/places/server/door.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <sstream>
 
@@ -24,6 +25,7 @@ constexpr Span door_patience = minutes(1);
 // So a server is accepted for no longer than this after its certificate has expired.
 constexpr Span door_connection_age_max = minutes(10);
 constexpr Span admission_deadline = seconds(10);
+constexpr Span try_ports_deadline = seconds(5);  // longer than one closed port takes
 
 http::Page packet_page(const consensus::Packet& packet) { return page_of(wire::encode(packet)); }
 
@@ -44,10 +46,50 @@ Result<std::string> exported_journal(const std::filesystem::path& folder) {
     return std::move(bytes).str();
 }
 
+// As the answer to try_ports_path.
+std::string closed_port_of(const std::string& address, const Ports& ports) {
+    const auto closed =
+        first_closed_port(address, {ports.client, ports.peer, ports.door, ports.reports});
+    return closed ? std::to_string(*closed) : "";
+}
+
+// Only these take part in every round. A server that is silent is not waited for.
+consensus::Addresses other_acceptors(const consensus::ServerView& view) {
+    consensus::Addresses others;
+    for (const Ordinal replica : view.acceptors)
+        if (replica != view.self.replica && std::ranges::count(view.answering, replica) > 0)
+            others[replica] = *view.addresses.find(replica);
+    return others;
+}
+
+// Why some server cannot connect to a machine that asks to join; empty: none has found that.
 // Blocks.
-Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
+std::string closed_way_to(const std::string& address, const machine::Layout& layout,
+                          const ServerOptions& options, const consensus::ServerView& view) {
+    const Ports ports(options.port_base);
+    const auto refusal = [&](const std::string& server, const std::string& port) {
+        return "server " + server + " cannot connect to this machine at " +
+               with_port(address, static_cast<std::uint16_t>(number_in(port))) +
+               "; open that port, or give the right address with --advertise";
+    };
+    if (const std::string port = closed_port_of(address, ports); !port.empty())
+        return refusal(options.name, port);
+    for (const auto& [replica, other] : other_acceptors(view)) {
+        const auto port =
+            DoorClient(layout, view.self.replica, replica)
+                .post({other, ports.door}, try_ports_path, address, try_ports_deadline);
+        const consensus::ListedServer* server = view.state->servers.find(replica);
+        if (port && !port->empty() && server != nullptr) return refusal(server->name, *port);
+    }
+    return "";
+}
+
+// Blocks.
+Result<std::string> answer_command(const machine::Layout& layout, Ordinal self, const Ports& ports,
                                    const std::string& path, const std::string& body) {
     if (path == ping_path) return std::string();
+    if (path == try_ports_path) return closed_port_of(body, ports);
+    if (path == client_url_path) return advertised_client_url(layout, self);
     if (path == journal_path) return exported_journal(layout.journal(self));
     if (path == etcd_log_path) {
         const auto lines = QUORATE_TRY(process::last_lines(layout.etcd_log(self), number_in(body)));
@@ -151,10 +193,8 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
         return respond({403, "the calling server is not listed in this cluster"});
     tasks_.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
-        return std::function<void()>(
-            [respond, page = page_of(answer_command(layout_, self_, path, body))] {
-                respond(page);
-            });
+        const auto answer = answer_command(layout_, self_, Ports(options_.port_base), path, body);
+        return std::function<void()>([respond, page = page_of(answer)] { respond(page); });
     });
 }
 
@@ -173,9 +213,9 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
     };
     const auto joining = wire::decode_body<consensus::JoinRequest>(request->packet);
     if (!joining)
-        return send({consensus::HelloReply{replication_.boot(), hello.cluster,
-                                           small_file(layout_.pki() / "ca.crt"), clock::wall(),
-                                           hooks_.member_serves()}});
+        return send({consensus::HelloReply{
+            replication_.boot(), hello.cluster, small_file(layout_.pki() / "ca.crt"), clock::wall(),
+            hooks_.member_serves(), other_acceptors(replication_.view())}});
     if (token->ends != Instant{} && token->ends <= clock::wall())
         return send({consensus::JoinReply{"the token expired at " + utc_text(token->ends) +
                                           ", and it is " + utc_text(clock::wall()) +
@@ -194,19 +234,15 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
     if (auto agree = check_settings_agree(request.settings, *kept); !agree)
         return reply({agree.error().what});
 
-    tasks_.run(
-        [this, reply, limit = kept->choices.policy.unresponsive_after,
-         applicant = consensus::Applicant{request.name, request.id, *address, request.etcd}] {
-            const Ports ports(options_.port_base);
-            const auto closed = first_closed_port(
-                applicant.address, {ports.client, ports.peer, ports.door, ports.reports});
-            return std::function<void()>([this, reply, limit, applicant, closed] {
-                if (!closed) return admit(applicant, limit, reply);
-                reply({"server " + options_.name + " cannot connect to this machine at " +
-                       with_port(applicant.address, *closed) +
-                       "; open that port, or give the right address with --advertise"});
-            });
+    const consensus::Applicant applicant{request.name, request.id, *address, request.etcd};
+    const Span limit = kept->choices.policy.unresponsive_after;
+    tasks_.run([this, reply, limit, applicant, view = replication_.view()] {
+        const std::string refusal = closed_way_to(applicant.address, layout_, options_, view);
+        return std::function<void()>([this, reply, limit, applicant, refusal] {
+            if (!refusal.empty()) return reply({refusal});
+            admit(applicant, limit, reply);
         });
+    });
 }
 
 void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,

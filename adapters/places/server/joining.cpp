@@ -4,6 +4,7 @@
 
 #include <array>
 #include <future>
+#include <tuple>
 
 #include "adapters/base/loop.hpp"
 #include "adapters/base/random.hpp"
@@ -40,6 +41,8 @@ constexpr Span silent_door_patience = seconds(10);
 constexpr Span quiet_waiting = seconds(15);
 // A new certificate is valid from an hour before it was made.
 constexpr Span clock_difference_max = minutes(30);
+// etcd allocates two log files of 64 MB at once.
+constexpr std::uintmax_t room_min_mib = 128;
 
 // A machine that is no server yet. It holds the ports that it will need, so that a server can try
 // them, and answers other machines that it has no cluster either.
@@ -127,11 +130,18 @@ struct Knock {
     Result<Answered<consensus::HelloReply>> answer = unavailable("", "");
 };
 
-Knock knock_at(const std::string& named, const Token& token) {
+bool is_loopback(const std::string& address) {
+    return address.starts_with("127.") || address == "::1";
+}
+
+// `bind`: as in ServerOptions.
+Knock knock_at(const std::string& named, const Token& token, const std::string& bind) {
     const DoorUrl door = parse_door(named, 0).value_or(DoorUrl{});
     const auto address = resolve(door.host);
     if (!address) return {named, door, tl::unexpected(address.error())};
-    const DoorUrl at{*address, door.port};
+    // Debian gives the name of a machine the address 127.0.1.1 there.
+    const bool is_here = is_loopback(*address) && !bind.empty() && !is_loopback(bind);
+    const DoorUrl at{is_here ? bind : *address, door.port};
     return {named, at,
             ask_door<consensus::HelloReply>(at, "", token, {consensus::Hello{random_number()}},
                                             hello_deadline)};
@@ -169,6 +179,12 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
         return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
                            "; open that port",
                        knock.named);
+    // That server may have failed a moment ago, and then it is soon no longer named.
+    for (const auto& [replica, address] : hello.others)
+        if (first_closed_port(address, {ports.door}))
+            return unavailable("this machine cannot connect to another server at " +
+                                   with_port(address, ports.door) + "; open that port",
+                               knock.named);
     return {};
 }
 
@@ -225,12 +241,13 @@ Result<void> update_server(const machine::Layout& layout, const ServerStart& sta
 class FirstStart {
   public:
     FirstStart(const machine::Layout& layout, const ServerStart& start, consensus::StartFacts facts,
-               ServerOptions options, Token token)
+               ServerOptions options, Token token, std::vector<pki::NamedClient> clients)
         : layout_(layout),
           start_(start),
           facts_(std::move(facts)),
           options_(std::move(options)),
           token_(std::move(token)),
+          clients_(std::move(clients)),
           lobby_(token_) {}
 
     Result<StartOutcome> run(const std::function<void(const std::string&)>& print_line) {
@@ -265,7 +282,7 @@ class FirstStart {
     std::vector<Knock> knock_at_all() {
         std::vector<std::future<Knock>> asked;
         for (const std::string& named : options_.doors)
-            asked.push_back(std::async(std::launch::async, knock_at, named, token_));
+            asked.push_back(std::async(std::launch::async, knock_at, named, token_, options_.bind));
         std::vector<Knock> knocks;
         facts_.doors.clear();
         for (std::future<Knock>& one : asked) {
@@ -328,9 +345,17 @@ class FirstStart {
 
         consensus::Acceptor acceptor{{self->replica, {random_number()}}, {}, {}};
         keep_chosen(acceptor, *reply.chosen);
-        QUORATE_TRY(fill_directory(layout_, [&](const machine::Layout& filled) {
-            return write_server(filled, {*self, options_, reply.addresses}, acceptor);
-        }));
+        const auto fill = [&](const machine::Layout& filled) -> Result<void> {
+            QUORATE_TRY(write_server(filled, {*self, options_, reply.addresses}, acceptor));
+            for (const pki::NamedClient& client : clients_)
+                QUORATE_TRY(pki::note_client(filled.pki(), client));
+            return {};
+        };
+        QUORATE_TRY(fill_directory(layout_, fill));
+        // These files were lost with the disk. If they cannot be written, the agent reports that.
+        for (const pki::NamedClient& client : clients_)
+            if (client.directory.native().starts_with((layout_.root() / "").native()))
+                std::ignore = pki::add_client(layout_.pki(), client, "");
         return StartOutcome::joined;
     }
 
@@ -375,6 +400,7 @@ class FirstStart {
     consensus::StartFacts facts_;
     ServerOptions options_;
     const Token token_;
+    const std::vector<pki::NamedClient> clients_;  // of the server that this machine was
     const consensus::ServerId id_{random_number()};
     process::EtcdBinary etcd_;
     Lobby lobby_;
@@ -383,9 +409,13 @@ class FirstStart {
 Result<ServerOptions> with_defaults(ServerOptions options) {
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
-    if (options.name.empty()) options.name = host.data();
+    const bool is_named = !options.name.empty();
+    if (!is_named) options.name = host.data();
     if (!consensus::is_server_name(options.name))
-        return refused("use up to 63 letters, digits, dots and hyphens", "--name " + options.name);
+        return refused(
+            "is no name for a server; give --name with up to 63 letters, digits, dots "
+            "and hyphens",
+            (is_named ? "--name " : "host name ") + options.name);
     if (options.port_base == 0) options.port_base = default_port_base;
     for (const std::string& named : options.doors)
         if (const auto door = parse_door(named, 0); door->port != Ports(options.port_base).door)
@@ -400,8 +430,15 @@ Result<ServerOptions> with_defaults(ServerOptions options) {
 Result<void> check_writable(std::filesystem::path path) {
     while (!present(path))
         path = path.parent_path();
-    if (::access(path.c_str(), W_OK | X_OK) == 0) return {};
-    return refused("is not writable by this user; choose another directory with --dir", path);
+    if (::access(path.c_str(), W_OK | X_OK) != 0)
+        return refused("is not writable by this user; choose another directory with --dir", path);
+    std::error_code unknown;
+    const std::uintmax_t free_mib = std::filesystem::space(path, unknown).available >> 20;
+    if (unknown || free_mib >= room_min_mib) return {};
+    return unavailable("has " + std::to_string(free_mib) + " MiB free, and etcd needs " +
+                           std::to_string(room_min_mib) +
+                           " MiB to start; make room, or choose another directory with --dir",
+                       path);
 }
 
 }  // namespace
@@ -410,7 +447,7 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
                                    const std::function<void(const std::string&)>& print_line) {
     const DirectorySurvey survey = QUORATE_TRY(survey_directory(layout));
     if (survey.content == consensus::DirectoryContent::removed_server)
-        QUORATE_TRY(set_server_aside(layout));
+        QUORATE_TRY(set_stopped_server_aside(layout));
     const bool is_server = survey.content == consensus::DirectoryContent::server;
     const auto former =
         is_server ? std::nullopt : QUORATE_TRY(read_membership(start.given.config_dir));
@@ -458,7 +495,8 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
             "server",
             "--server");
     QUORATE_TRY(check_writable(layout.root()));
-    FirstStart first(layout, start, facts, QUORATE_TRY(with_defaults(options)), token);
+    FirstStart first(layout, start, facts, QUORATE_TRY(with_defaults(options)), token,
+                     former.value_or(Membership()).clients);
     const StartOutcome outcome = QUORATE_TRY(first.run(print_line));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(remember_membership(layout, server));

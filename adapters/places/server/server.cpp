@@ -53,8 +53,7 @@ std::string trouble_in(const consensus::ServerView& view) {
         return "the cluster is split from the server at " + view.split_from +
                "; see quorate status";
     if (view.missing.empty()) return "";
-    return "waits for a majority: " + std::to_string(view.answering.size()) + " of " +
-           std::to_string(view.state->servers.size()) + " servers can be reached";
+    return "waits for a majority; no answer from " + names_of_servers(*view.state, view.missing);
 }
 
 class Server {
@@ -121,7 +120,8 @@ class Server {
         if (!present(layout_.server())) return lose_directory();
         if (auto running = process::running_process(layout_.etcd_pid(local_.self.replica)))
             etcd_ = std::move(running);
-        if (auto followed = follow_network(); !followed) print(text_of(followed.error()));
+        for (const Result<void>& followed : {follow_network(), follow_clients()})
+            if (!followed) print(text_of(followed.error()));
         follow();
         const std::string trouble = trouble_in(replication_.view());
         if (std::exchange(trouble_, trouble) != trouble && !trouble.empty()) {
@@ -148,6 +148,15 @@ class Server {
         if (names != certified_) QUORATE_TRY(ensure_certificates(layout_, local_));
         certified_ = names;
         return follow_addresses();
+    }
+
+    // Commands add and remove them.
+    Result<void> follow_clients() {
+        auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
+        if (clients == clients_) return {};
+        QUORATE_TRY(remember_membership(layout_, local_));
+        clients_ = std::move(clients);
+        return {};
     }
 
     Result<void> follow_addresses() {
@@ -219,6 +228,7 @@ class Server {
     bool has_followed_ = false;
     std::optional<consensus::SharedState> copied_;
     std::vector<std::string> certified_;
+    std::vector<pki::NamedClient> clients_;  // as they are remembered
     std::optional<process::RecordedProcess> etcd_;
 
     std::map<std::string, Instant> printed_;  // until when each is not repeated
@@ -266,8 +276,14 @@ std::string own_address(const LocalServer& server) {
 
 Result<void> remember_membership(const machine::Layout& layout, const LocalServer& server) {
     if (server.options.config_dir.empty()) return {};
-    Membership membership{server.options, QUORATE_TRY(read_file(layout.token())).value_or(""),
-                          mount_of(layout.root())};
+    Membership membership{server.options,
+                          QUORATE_TRY(read_file(layout.token())).value_or(""),
+                          mount_of(layout.root()),
+                          {}};
+    const auto before = read_membership(server.options.config_dir).value_or(std::nullopt);
+    // A damaged file of a client must not stop the server. The agent reports it.
+    membership.clients =
+        pki::named_clients(layout.pki()).value_or(before ? before->clients : membership.clients);
     // An upgrade may have named another etcd, and the former one would not be admitted.
     if (const auto setup = machine::kept_setup(layout)) membership.options.etcd = setup->etcd;
     std::vector<std::string>& doors = membership.options.doors;
@@ -276,8 +292,7 @@ Result<void> remember_membership(const machine::Layout& layout, const LocalServe
         if (replica != server.self.replica && std::ranges::count(doors, url) == 0)
             doors.push_back(url);
     }
-    if (read_membership(server.options.config_dir).value_or(std::nullopt) == membership) return {};
-    return write_membership(membership);
+    return before == membership ? Result<void>() : write_membership(membership);
 }
 
 std::string tolerance_of(std::uint32_t voters) {

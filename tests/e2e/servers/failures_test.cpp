@@ -64,6 +64,8 @@ TEST_F(LongFailingServers, GetNewAddressesWhileTheyRun) {
         write_to(at(name).name());
         await_steady("abc");
     }
+    EXPECT_NE(at('a').must({"status"}).find("member list has server b at https://10.77.0.2:2379"),
+              std::string::npos);
     EXPECT_EQ(member_id(at('a'), "b"), member);
     expect_no_write_lost();
 }
@@ -161,6 +163,23 @@ TEST_F(LongFailingServers, StaySplitFromLostOnesThatStillServe) {
     expect_no_write_lost();
 }
 
+TEST_F(LongFailingServers, AreNotToldToGiveUpServersThatServe) {
+    form(3);
+    for (const char* chain : {"INPUT", "OUTPUT"})
+        ASSERT_EQ(
+            at('c')
+                .run_here({"iptables", "-A", chain, "-p", "tcp", "--dport", "2382", "-j", "REJECT"})
+                .status,
+            0);
+    at('c').await_line("waits for a majority; no answer from a and b");
+    std::string said;
+    await("the cause in the status", [&] {
+        said = at('c').quorate({"status"}).out;
+        return said.find("cannot reach server a, which serves") != std::string::npos;
+    });
+    EXPECT_EQ(said.find("give-up"), std::string::npos) << said;
+}
+
 TEST_F(LongFailingServers, JoinAgainWithANewDisk) {
     form(3);
     for (const char name : std::string("abc")) {
@@ -173,6 +192,24 @@ TEST_F(LongFailingServers, JoinAgainWithANewDisk) {
         EXPECT_NE(member_id(at(name), at(name).name()), old_id);
     }
     expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, GoOnRenewingTheirClientsWithANewDisk) {
+    form(3);
+    Machine& b = at('b');
+    const std::string on_the_disk = b.must({"client", "add", "shop"});
+    b.must({"client", "add", "warehouse", "--to", dir() / "warehouse"});
+    await("the server to remember its clients", [&] {
+        return text_of(b.config_dir() / "server.json").find("warehouse") != std::string::npos;
+    });
+    b.power_off();
+    fs::remove_all(b.dir());
+    fs::remove(dir() / "warehouse/tls.crt");
+    b.start();
+    b.await_line(" serves: ");
+    await("a new certificate", [&] { return fs::exists(dir() / "warehouse/tls.crt"); });
+    const Ran put = b.run_here({"sh", "-ec", on_the_disk + "etcdctl put a x"});
+    EXPECT_EQ(put.status, 0) << put.err;
 }
 
 TEST_F(LongFailingServers, ReplaceTheMemberOfADiskThatWentBack) {

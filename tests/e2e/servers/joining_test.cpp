@@ -118,6 +118,41 @@ TEST_F(Servers, FoundNothingBeforeTheirDiskIsMounted) {
     EXPECT_TRUE(fs::is_empty(a.dir()));
 }
 
+TEST_F(LongServers, AdmitNoMachineThatIsCutOffFromOneOfThem) {
+    form(2);
+    const Machine& b = at('b');
+    const Machine& c = add_machine();
+    const std::string servers = at('a').must({"server", "list"});
+    const auto join_while_cut = [&](const Machine& from, const Machine& to) {
+        const Words rule{"INPUT", "-s", from.address(), "-p", "tcp", "--syn", "-j", "REJECT"};
+        EXPECT_EQ(to.run_here(with({"iptables", "-A"}, rule)).status, 0);
+        const Ran ran =
+            c.run_here(c.server_command(with(invitation(at('a')), {"--timeout", "1s"})));
+        EXPECT_EQ(to.run_here(with({"iptables", "-D"}, rule)).status, 0);
+        return ran;
+    };
+    expect_one_line(join_while_cut(c, b), 3, {b.address() + ":2382", "open that port"});
+    expect_one_line(join_while_cut(b, c), 2, {"server b cannot connect", c.address()});
+    EXPECT_EQ(at('a').must({"server", "list"}), servers);
+}
+
+TEST_F(LongServers, AdmitNoMachineWithAFullDisk) {
+    form(1);
+    const Machine& b = add_machine();
+    const Mount disk(b.dir(), "size=8m,mode=0700");
+    expect_one_line(b.run_here(b.server_command(invitation(at('a')))), 3,
+                    {"MiB free", "make room"});
+    await_steady("a");
+}
+
+// As the name of a machine does on Debian.
+TEST_F(LongServers, FoundAlsoIfTheirOwnDoorLeadsToLoopback) {
+    Machine& a = add_machine();
+    found(a, {"--bind", a.address(), "--token", "the-same-on-all-machines", "--server",
+              "https://127.0.1.1:2382"});
+    await_steady("a");
+}
+
 TEST_F(LongServers, OneLineOnFiveMachinesGivesOneCluster) {
     Words line{"--cluster-init", "--token", "the-same-on-all-machines"};
     for (int i = 0; i < 5; ++i)

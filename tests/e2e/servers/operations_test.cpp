@@ -43,7 +43,6 @@ TEST_F(OperatedServers, ReloadWithoutARestartOfEtcdAndChangeASettingTogether) {
 
 // strace delays the syncs of the server and of all that it starts.
 TEST_F(LongOperatedServers, AdaptToSlowDisks) {
-    if (run({"sh", "-c", "command -v strace"}).status != 0) GTEST_SKIP() << "no strace";
     form(3, {"--set", "high_water_period=5m", "--set", "authority_ttl=10s"});  // the defaults
     const auto slow_down = [&](Machine& server) {
         server.power_off();

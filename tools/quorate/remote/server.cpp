@@ -106,15 +106,55 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
         {},
         {},
         "no majority of the servers answers; missing: " +
-            names_of_servers(*view.state, view.missing),
+            servers::names_of_servers(*view.state, view.missing),
         "keeps all data; no etcd is started, and no member is replaced",
         {"bring them back. After a change of addresses, give the new address of one server to the "
          "others with --server. Only if they are lost for good",
          agent::verb_action(
-             {"server", "give-up", names_of_servers(*view.state, view.missing, " ")})}};
+             {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
+}
+
+// A majority that others have must not be given up from here.
+std::optional<Finding> problem_of_own_network(const consensus::ServerView& view,
+                                              const ClusterStatus& status) {
+    const auto serves = [&](const MemberReport& member) {
+        return std::ranges::count(view.missing, member.ordinal) > 0 &&
+               agent::serves_clients(member);
+    };
+    const auto member = std::ranges::find_if(status.members, serves);
+    if (member == status.members.end() || !view.split_from.empty() || !view.original_at.empty())
+        return std::nullopt;
+    return Finding{Topic::quorum,
+                   {},
+                   {},
+                   "this server cannot reach server " + member->name + ", which serves",
+                   "keeps calling it",
+                   {"repair the network between the two"}};
 }
 
 }  // namespace
+
+// Clients that read the member list, such as Patroni without use_proxies, go to the wrong address.
+void ServerRemote::add_former_addresses(ClusterStatus& status) const {
+    for (const MemberReport& member : status.members) {
+        if (!member.agent || !member.ready) continue;
+        const std::string url =
+            is_here(member.ordinal)
+                ? servers::advertised_client_url(layout(), member.ordinal)
+                : post(member.ordinal, servers::client_url_path, "", ask_deadline).value_or("");
+        if (url.empty() || member.client_url.empty() || url == member.client_url) continue;
+        status.problems.insert(
+            status.problems.begin(),
+            {Topic::replica,
+             member.ordinal,
+             {},
+             "etcd's member list has server " + member.name + " at " + url +
+                 ", and the servers reach it at " + member.client_url,
+             "corrects the list when that etcd starts again",
+             {"if clients take their addresses from the list, restart Quorate on " + member.name +
+              " while a majority serves without it"}});
+    }
+}
 
 ServerRemote::ServerRemote(const machine::Layout& layout)
     : MachineRemote(layout),
@@ -182,9 +222,12 @@ Result<ClusterStatus> ServerRemote::status() {
         member.client_url =
             address == nullptr ? "" : servers::url_of(*address, local_.options.port_base);
     }
-    for (Finding& problem : status.problems)
-        name_silent_server(problem, *view);
-    if (const auto problem = problem_of_servers(*view)) {
+    for (Finding& one : status.problems)
+        name_silent_server(one, *view);
+    add_former_addresses(status);
+    auto problem = problem_of_own_network(*view, status);
+    if (!problem) problem = problem_of_servers(*view);
+    if (problem) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
                       [](const Finding& one) { return one.topic == Topic::quorum; });
@@ -223,17 +266,6 @@ Result<void> ServerRemote::approve_recovery(Ordinal agent, const std::string& to
 
 std::unique_ptr<Logs> ServerRemote::logs() const {
     return std::make_unique<ServerLogs>(*this, MachineRemote::logs());
-}
-
-std::string names_of_servers(const consensus::SharedState& state,
-                             const std::vector<Ordinal>& replicas, const char* separator) {
-    std::string text;
-    for (const Ordinal replica : replicas) {
-        const consensus::ListedServer* server = state.servers.find(replica);
-        text += (text.empty() ? "" : separator) +
-                (server == nullptr ? std::to_string(replica.value) : server->name);
-    }
-    return text;
 }
 
 }  // namespace quorate::cli

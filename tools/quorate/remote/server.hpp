@@ -33,12 +33,10 @@ class ServerRemote final : public MachineRemote {
                              std::size_t answer_max = servers::packet_size_max) const;
 
   private:
+    void add_former_addresses(ClusterStatus& status) const;
+
     const servers::LocalServer local_;
     std::map<Ordinal, std::unique_ptr<servers::DoorClient>> doors_;
 };
-
-// Such as "b and c"; a replica that is not listed is named by its ordinal.
-std::string names_of_servers(const consensus::SharedState& state,
-                             const std::vector<Ordinal>& replicas, const char* separator = " and ");
 
 }  // namespace quorate::cli

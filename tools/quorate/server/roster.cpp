@@ -54,7 +54,7 @@ Exit await_set_aside(const machine::Layout& layout, Span timeout) {
         return fail(Exit::timed_out,
                     "this server has not stopped yet; its removal goes on. See "
                     "quorate status on another server");
-    if (auto moved = servers::set_server_aside(layout); !moved)
+    if (auto moved = servers::set_stopped_server_aside(layout); !moved)
         return fail(Exit::failed, moved.error());
     std::cout << "this server has left its cluster; its data is in "
               << (layout.root() / "set-aside").string()
@@ -136,8 +136,8 @@ Exit cancel_removals(const machine::Layout& layout) {
     if (const auto view = current_view(layout); !view) return view.error();
     const auto after = servers::make_change(layout, consensus::CancelRemovals{}, roster_deadline);
     if (!after) return not_changed(ServerRemote(layout), "--cancel", after.error());
-    std::cout << "these servers stay: " << names_of_servers(*after, after->desired.ordinals(), ", ")
-              << std::endl;
+    std::cout << "these servers stay: "
+              << servers::names_of_servers(*after, after->desired.ordinals(), ", ") << std::endl;
     return Exit::ok;
 }
 
@@ -174,14 +174,15 @@ Exit give_up_servers(const machine::Layout& layout, const std::vector<std::strin
                     "lost server, run " +
                         target.command("server remove NAME"));
     if (takeover.lost != view->missing)
-        return fail(Exit::refused, "you named " + names_of_servers(state, takeover.lost) +
+        return fail(Exit::refused, "you named " + servers::names_of_servers(state, takeover.lost) +
                                        ", and the missing servers are " +
-                                       names_of_servers(state, view->missing) +
+                                       servers::names_of_servers(state, view->missing) +
                                        "; name all of these and no other, or bring one back");
     if (const auto after = servers::make_change(layout, takeover, roster_deadline); !after)
-        return not_changed(target, "giving up " + names_of_servers(state, takeover.lost),
+        return not_changed(target, "giving up " + servers::names_of_servers(state, takeover.lost),
                            after.error());
-    std::cout << "the servers that answer go on without " << names_of_servers(state, takeover.lost)
+    std::cout << "the servers that answer go on without "
+              << servers::names_of_servers(state, takeover.lost)
               << "; make sure that those are off, or that no client reaches them\n"
               << "etcd's data is unchanged. If etcd has no quorum, continue with: "
               << target.command("recover plan") << std::endl;

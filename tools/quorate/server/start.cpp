@@ -169,7 +169,7 @@ Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::
         return run_again(arguments, program);
     }
     if (*end == servers::ServerEnd::stopped) return Exit::ok;
-    const auto folder = servers::set_server_aside(layout);
+    const auto folder = servers::set_server_aside(layout, *lock);
     if (!folder) return fail(Exit::failed, folder.error());
     print_now("this server was removed from its cluster; its data is in " + folder->string());
     return Exit::ok;
