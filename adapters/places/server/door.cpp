@@ -13,7 +13,6 @@
 #include "adapters/process/log_file.hpp"
 #include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
-#include "core/consensus/joining.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {

@@ -8,6 +8,7 @@
 
 #include "adapters/places/server/replication.hpp"
 #include "adapters/servers/token.hpp"
+#include "core/consensus/joining.hpp"
 
 namespace quorate::servers {
 
