@@ -15,6 +15,7 @@ constexpr Span look_again = milliseconds(50);
 constexpr Span patience = seconds(60);  // for what is sure to come, on a slow machine too
 // For what never comes, by the file: a healthy member needs two seconds.
 constexpr Span brief_patience = seconds(12);
+constexpr Span health_interval = seconds(5);  // docs/etcd-facts.md#adding-a-member
 
 std::string letter(std::uint8_t o) { return std::string(1, static_cast<char>('a' + o)); }
 
@@ -67,7 +68,7 @@ class Stage {
 
     std::string perform(const Step& step) {
         limit_ = never_comes(step) ? brief_patience : patience;
-        if (step.until.empty()) return once(step.words);
+        if (step.until.empty()) return unless_too_late(step, once(step.words));
         const Instant end = side_.now() + limit_;
         std::string outcome = once(step.words);
         while (!ends_so(step.until, outcome) && side_.now() < end && fault_.empty()) {
@@ -79,6 +80,21 @@ class Stage {
 
   private:
     using Words = std::vector<std::string>;
+
+    // A slow machine may need longer for a boot than etcd refuses new members after it. Such a play
+    // proves nothing.
+    std::string unless_too_late(const Step& step, std::string outcome) {
+        const bool all_run =
+            std::ranges::all_of(lives_, [](const auto& one) { return one.second == Life::runs; });
+        if (outcome == "ok" && all_run && side_.now() >= launched_at_ + health_interval &&
+            std::ranges::count(step.expected, "unhealthy", &Expected::outcome) ==
+                std::ssize(step.expected) &&
+            !step.expected.empty()) {
+            void_ = true;
+            fail("the members were started too long ago to refuse this");
+        }
+        return outcome;
+    }
 
     // "corrupt c or corrupt no-member"
     static bool ends_so(const std::string& until, const std::string& outcome) {
@@ -232,6 +248,7 @@ class Stage {
     }
 
     void launch(const Ordinals& targets, bool founding) {
+        launched_at_ = side_.now();
         Start how{listed_, founding, flags_};
         for (const std::uint8_t o : targets)
             if (std::find(how.listed.begin(), how.listed.end(), o) == how.listed.end())
@@ -516,6 +533,7 @@ class Stage {
     std::uint64_t written_ = 0;
     Term term_;  // that was noted
     bool void_ = false;
+    Instant launched_at_;
 };
 
 }  // namespace
