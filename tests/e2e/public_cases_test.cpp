@@ -320,7 +320,7 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
         return status.find("authentication rejects the agents") != std::string::npos;
     });
     cluster.await("a ready member", [&] { return cluster.member(0)["ready"] == true; });
-    const std::string as_root = "--user root:pw ";
+    const std::string as_root = "--dial-timeout 1m --user root:pw ";
     const Ran saved = etcdctl(cluster, as_root + "snapshot save " + plain.string());
     ASSERT_EQ(saved.status, 0) << saved.err;
     begin_from(cluster, plain);

@@ -164,7 +164,9 @@ TEST_F(RightBackup, ComesBackOnANewMachineByThePrintedStep) {
         up({"--backup", store, "--from", store});
         EXPECT_EQ(keys(), count);
         EXPECT_TRUE(has(etcdctl("user get alice").out, "reader"));
-        EXPECT_TRUE(has(etcdctl("--user alice:secret get key0").err, "permission denied"));
+        // The dial includes the login, and etcdctl allows it two seconds by default.
+        const Ran denied = etcdctl("--dial-timeout 1m --user alice:secret get key0");
+        EXPECT_TRUE(has(denied.err, "permission denied")) << denied.err;
     }
 }
 

@@ -160,7 +160,8 @@ TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
 
     EXPECT_EQ(keys_served(), written);
     EXPECT_GT(cluster->put("after", "the salvage"), last);
-    EXPECT_THAT(etcdctl("--user root:secret role get reader").out, HasSubstr("key-1"));
+    EXPECT_THAT(etcdctl("--dial-timeout 1m --user root:secret role get reader").out,
+                HasSubstr("key-1"));
     EXPECT_NE(etcdctl("--user root:wrong get key-1").status, 0);
     EXPECT_THAT(etcdctl("lease timetolive abc --keys").out, HasSubstr("leased"));
     for (const int replica : replicas) {

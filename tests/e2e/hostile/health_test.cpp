@@ -153,7 +153,7 @@ TEST_F(Health, AuthenticationGetsTheUserOfTheAgents) {
     ASSERT_EQ(enabled.status, 0) << enabled.err;
     const auto found = await_problem(0, "authentication rejects the agents");
     cluster().await("a ready member", [&] { return cluster().member(0)["ready"] == true; });
-    type_command_of(found, "export ETCDCTL_PASSWORD=pw; ");
+    type_command_of(found, "export ETCDCTL_PASSWORD=pw ETCDCTL_DIAL_TIMEOUT=1m; ");
     cluster().await("no problem", [&] { return problem(0, "").is_null(); });
     cluster().scale(2);
     cluster().await_steady(2);
