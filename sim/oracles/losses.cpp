@@ -112,7 +112,8 @@ void Oracles::note_loss_witness(std::uint8_t o) {
     if (reveals_loss(world_.store.record)) return;
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const Agent& agent = *world_.agents[other];
-        if (other != o && agent.alive() && reveals_loss(agent.state().facts.record)) {
+        const bool can_act = agent.alive() && !agent.frozen();
+        if (other != o && can_act && reveals_loss(agent.state().facts.record)) {
             loss_witness_[o] = other;
             return;
         }
