@@ -111,22 +111,23 @@ KnownOperation known_operation(const Facts& facts) {
     if (!record || !record->operation) return {};
     return {record->operation->id, record->operation->stage};
 }
+// A record that went back may have no operation at all.
+bool record_lacks(const Facts& facts, OperationId operation) {
+    return newest_record(facts) && known_operation(facts).id != operation;
+}
 void note_replaced_rollout(Facts& facts, const KnownOperation& before) {
-    const OperationId now = known_operation(facts).id;
     const bool was_kept =
         before.stage == OperationStage::committed || before.stage == OperationStage::done;
-    const bool is_replaced = now != before.id && now != OperationId{};
     Settings& settings = facts.settings;
-    if (is_replaced && !was_kept && before.id != OperationId{} &&
+    if (record_lacks(facts, before.id) && !was_kept && before.id != OperationId{} &&
         settings.generation == before.id && settings.generation_failure.empty())
         settings.generation = unkept_generation;
 }
 // The agent chose its generation before it began, perhaps by a record that had gone back.
 void check_first_generation(Facts& facts) {
-    const OperationId newest = known_operation(facts).id;
     Settings& settings = facts.settings;
-    if (!facts.found_etcd && settings.generation != OperationId{} && newest != OperationId{} &&
-        settings.generation != newest && settings.generation_failure.empty())
+    if (!facts.found_etcd && settings.generation != OperationId{} &&
+        record_lacks(facts, settings.generation) && settings.generation_failure.empty())
         settings.generation = unkept_generation;
 }
 void note_progress(State& state, const Progress& before) {

@@ -156,8 +156,9 @@ OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {
 }
 
 bool runs_unwanted_generation(const Facts& facts) {
-    if (!facts.record || !facts.record->operation) return false;
+    if (!facts.record) return false;
     if (facts.settings.generation == unkept_generation) return true;
+    if (!facts.record->operation) return false;
     const Operation& operation = *facts.record->operation;
     const bool runs_it = facts.settings.generation == operation.id;
     if (is_withdrawn(operation)) return runs_it && facts.settings.generation_failure.empty();
