@@ -87,8 +87,11 @@ Result<gid_t> id_of_group(const std::string& name) {
 
 // New files get the group of the directory.
 Result<void> share_with(gid_t group, const fs::path& directory) {
-    if (::chown(directory.c_str(), ::geteuid(), group) != 0)
-        return failed("change the group", errno, directory);
+    if (::chown(directory.c_str(), ::geteuid(), group) != 0) {
+        if (errno != EPERM) return failed("change the group", errno, directory);
+        return refused("its owner is not in that group; first give it the group with sudo chgrp",
+                       directory);
+    }
     if (::chmod(directory.c_str(), 02750) != 0)
         return failed("change the permissions", errno, directory);
     return {};

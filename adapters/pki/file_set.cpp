@@ -55,8 +55,12 @@ Result<void> open_as(const fs::path& model, const fs::path& dir) {
     if (::stat(model.c_str(), &wanted) != 0 || ::stat(dir.c_str(), &found) != 0)
         return failed("inspect", errno, dir);
     if (found.st_gid == wanted.st_gid && found.st_mode == wanted.st_mode) return {};
-    if (::chown(dir.c_str(), found.st_uid, wanted.st_gid) != 0 ||
-        ::chmod(dir.c_str(), wanted.st_mode & 07777) != 0)
+    if (::chown(dir.c_str(), found.st_uid, wanted.st_gid) != 0) {
+        // Root made DIR for an owner that is not in its group, and did not ask to pass that on.
+        if (errno == EPERM && (wanted.st_mode & S_ISGID) == 0) return {};
+        return failed("change the group", errno, dir);
+    }
+    if (::chmod(dir.c_str(), wanted.st_mode & 07777) != 0)
         return failed("change the permissions", errno, dir);
     return {};
 }
