@@ -67,6 +67,9 @@ Exit down(const std::string& dir) {
     if (!etcd_ran) return fail(Exit::failed, etcd_ran.error());
     std::cout << (pid || *etcd_ran ? "stopped" : "nothing was running") << "; all data is kept in "
               << layout.root().string() << std::endl;
+    if (is_installed(layout))
+        std::cout << "this server starts again at the next boot, or with " << start_command(layout)
+                  << std::endl;
     return Exit::ok;
 }
 
