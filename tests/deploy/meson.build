@@ -6,3 +6,5 @@ test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, s
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('release', python, args: [files('release_test.py'), source_root, quorate], depends: quorate,
   env: quiet, suite: 'deploy', timeout: 600)
+test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: quorate,
+  env: quiet, suite: ['deploy', 'long'], timeout: 1500)
