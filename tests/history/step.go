@@ -57,8 +57,22 @@ func (r *Round) playStep(step Step, random *rand.Rand) bool {
 	if len(commands) == 0 || step.has("restore") {
 		return true
 	}
-	r.runCommands(commands, false, false, random)
+	if slices.Contains(commands[0], "--finish") {
+		r.repeatFinish(commands[0])
+		commands = commands[1:]
+	}
+	if len(commands) > 0 {
+		r.runCommands(commands, false, false, random)
+	}
 	return r.settle(step.text + ", repeated")
+}
+
+// The last step of a CA rotation may have ended without its command, which is then refused.
+func (r *Round) repeatFinish(command Command) {
+	output, code := r.run(commandTime, command...)
+	if code != 0 && !strings.Contains(output, "no CA rotation is under way") {
+		r.broken(commandsSucceed, "%s", describeFailure(command, code, output))
+	}
 }
 
 func (r *Round) victimOf(action Action, otherwise int) int {
