@@ -46,10 +46,11 @@ bool wants_hashes(const State& state) {
                           state.cluster.phase == ClusterPhase::repairing;
     if (idle && changing)
         return content_is_to_compare(state) && state.now >= facts.hashes_at + policy.retry_period;
-    if (leader_of(facts) != facts.settings.self || facts.stop_requested) return false;
-    // A learner that is slow to catch up, or a change that is refused again and again, must not
-    // delay the comparison of the voters (L4, S14).
+    if (leader_of(facts) != facts.settings.self) return false;
+    // A learner that is slow to catch up, a change that is refused again and again, or a stop that
+    // waits for the quorum must not delay the comparison of the voters for long (L4, S14).
     const bool overdue = state.now >= facts.hashes_at + policy.hash_check_period * 2;
+    if (facts.stop_requested && !overdue) return false;
     if (!idle && state.change.phase != ChangePhase::catching_up && !overdue) return false;
     if (doubt_is_work(state)) {
         // The first comparison is made at once. Later ones wait, because repairs and late members
