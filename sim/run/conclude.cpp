@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/consensus/roster.hpp"
 #include "core/parked.hpp"
 
 namespace quorate::sim {
@@ -124,6 +125,21 @@ bool remove_a_wrong_member(World& world) {
     return false;
 }
 
+// On servers the next step is `quorate server remove --cancel`, which removes no other server.
+void scale_back_to(World& world, std::uint32_t replicas) {
+    const auto agent = world.agent_to_ask(0);
+    if (world.has_host() || !agent || !world.store.record) {
+        world.scale(replicas);
+        return;
+    }
+    Desired desired = consensus::with_replica(world.store.desired, Ordinal{replicas - 1});
+    for (const auto& [replica, entry] : world.store.record->replicas)
+        if (is_member(*world.store.record, replica, entry))
+            desired = consensus::with_replica(desired, replica);
+    world.servers.submit(*agent, Servers::unawaited, consensus::SetDesired{desired},
+                         world.config.policy.command_deadline);
+}
+
 // Voters whose replicas are scaled away may hold the content that decides.
 bool bring_silent_voters_back(World& world) {
     const auto leader = world.cluster.able_leader();
@@ -133,14 +149,14 @@ bool bring_silent_voters_back(World& world) {
         if (!view.learner && !world.desires(view.ordinal))
             needed = std::max(needed, view.ordinal + 1U);
     if (needed == 0) return false;
-    world.scale(needed);
+    scale_back_to(world, needed);
     return true;
 }
 
 // What was done; empty: the simulator does not have this action, or it was refused.
 std::string carry_out(World& world, const StepAction& action) {
     if (action.kind == ActionKind::scale) {
-        world.scale(action.replicas);
+        scale_back_to(world, action.replicas);
         return "scale " + std::to_string(action.replicas);
     }
     if (action.kind == ActionKind::abort_operation) return world.abort_operation(0) ? "abort" : "";
