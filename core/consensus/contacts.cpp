@@ -8,8 +8,16 @@
 namespace quorate::consensus {
 namespace {
 
+// No server is admitted without the only one. So that one has gone back to an older copy of its
+// disk, and has gone on from there without an answer from the others.
+bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
+    return own.state != nullptr && own.state->servers.size() == 1 &&
+           from.takeovers >= own.takeovers && from.server.admission > own.state->admissions;
+}
+
 bool is_split_from(const Greeting& from, const OwnSide& own) {
-    return from.takeovers > own.takeovers && own.stands_alone;
+    return own.stands_alone &&
+           (from.takeovers > own.takeovers || went_back_to_being_alone(from, own));
 }
 
 }  // namespace

@@ -38,6 +38,20 @@ std::vector<Ordinal> silent_in(const Proposal& proposal, const AcceptorSet& answ
     return silent;
 }
 
+const Proposal* proposal_in(const Message& message) {
+    if (const auto* offer = std::get_if<Accept>(&message)) return &offer->proposal;
+    if (const auto* chosen = std::get_if<Chosen>(&message)) return &chosen->proposal;
+    const auto* reply = std::get_if<Answer>(&message);
+    return reply != nullptr && reply->acceptor.accepted ? &*reply->acceptor.accepted : nullptr;
+}
+
+// A server whose disk went back to when it was the only one is a quorum by itself, and can reach
+// any rank. Admissions only grow, so they show that its proposals do not continue this one.
+bool is_from_before_others_joined(const Proposal& theirs, const Proposal& own) {
+    return own.rank < theirs.rank && theirs.rank.takeovers == own.rank.takeovers &&
+           theirs.state.servers.size() == 1 && theirs.state.admissions < own.state.admissions;
+}
+
 }  // namespace
 
 Participant::Participant(Acceptor stored, std::uint64_t entropy, Instant now)
@@ -66,6 +80,10 @@ Ready Participant::wake(Instant now) {
 
 Ready Participant::receive(Ordinal from, const Message& message, Instant now) {
     now_ = now;
+    const Proposal* theirs = proposal_in(message);
+    if (theirs != nullptr && acceptor_.accepted &&
+        is_from_before_others_joined(*theirs, *acceptor_.accepted))
+        return advance();
     if (const auto* prepare = std::get_if<Prepare>(&message)) {
         if (promise(acceptor_, prepare->ballot)) join_round_of_another();
         answer(from);

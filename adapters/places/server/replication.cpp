@@ -257,7 +257,9 @@ consensus::Greeting Replication::greeting() const {
 consensus::OwnSide Replication::own_side() const {
     if (!participant_) return {nullptr, 0, has_met_a_split_};
     const auto& accepted = participant_->acceptor().accepted;
-    return {state(), accepted ? accepted->rank.takeovers : 0,
+    // A split also lasts while this server has just started, and has confirmed no state yet.
+    const bool was_alone = has_met_a_split_ && accepted && accepted->state.servers.size() == 1;
+    return {was_alone ? &accepted->state : state(), accepted ? accepted->rank.takeovers : 0,
             has_met_a_split_ || (state() != nullptr && participant_->missing().empty())};
 }
 

@@ -229,6 +229,47 @@ TEST_F(LongFailingServers, ReplaceTheMemberOfADiskThatWentBack) {
     expect_no_write_lost();
 }
 
+TEST_F(LongFailingServers, StaySplitFromACopyOfTheFounderFromWhenItWasAlone) {
+    Machine& a = add_machine();
+    found(a);
+    a.power_off();
+    copy_disk(a.dir(), copy_of('a'));
+    a.start();
+    a.await_line(" serves: ");
+    join(add_machine(), a);
+    join(add_machine(), a);
+    await_steady("abc");
+    write_to("bc");
+    const pid_t etcd_of_b = at('b').etcd_pid();
+
+    a.power_off();
+    copy_disk(copy_of('a'), a.dir());
+    a.set_link(false);
+    // Each start makes its record newer, until that is ahead of the others'.
+    for (int starts = 0; starts < 12; ++starts) {
+        a.power_off();
+        a.start();
+        a.await_line(" serves: 1 server");
+    }
+    a.set_link(true);
+    for (const char name : std::string("abc"))
+        at(name).await_line("the cluster is split");
+    a.power_off();
+    a.start();
+    a.await_line("the cluster is split");
+    ASSERT_TRUE(writer().goes_on(1'000));
+    EXPECT_EQ(at('b').etcd_pid(), etcd_of_b);
+
+    a.must({"server", "leave", "--alone"});
+    Words again = invitation(at('b'));
+    again.push_back("--start-over");
+    a.start(again);
+    a.await_line(" serves: ");
+    await_steady("abc");
+    write_to("a");
+    expect_no_write_lost();
+}
+
 // Nothing is left that could show the later writes.
 TEST_F(LongFailingServers, GoOnFromCopiesOfAllDisks) {
     form(3);

@@ -93,8 +93,8 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
         return Finding{Topic::quorum,
                        {},
                        {},
-                       "the cluster is split: servers that were given up have kept a majority of "
-                       "their own. The server at " +
+                       "the cluster is split: servers have gone on apart after a give-up, or from "
+                       "an older copy of a disk. The server at " +
                            view.split_from + " is on the other side",
                        "stops neither side, since each may have writes that the other lacks",
                        {"choose the side to keep. On each server of the other side, run this, and "

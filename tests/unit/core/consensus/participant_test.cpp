@@ -39,6 +39,10 @@ class Group {
         synced_[o] = Acceptor{{Ordinal{o}, AcceptorId{below(UINT64_MAX)}}, {}, {}};
         restart(o);
     }
+    void roll_back(std::uint32_t o, Acceptor copy) {
+        synced_[o] = std::move(copy);
+        restart(o);
+    }
     RequestId submit(std::uint32_t o, Change change) {
         const RequestId id{++requests_};
         carry_out(o, participants_.at(o).submit({id, std::move(change), now + seconds(10)}, now));
@@ -255,6 +259,27 @@ TEST_F(ThreeAcceptors, FollowATakeoverThoughTheLostOnesHaveWrittenMore) {
     const auto taken_over = group.at(0).state()->record;
     cut_off(0);
     EXPECT_EQ(group.at(1).state()->record, taken_over);
+}
+
+TEST(Participant, FollowsNoCopyFromWhenOneServerWasAlone) {
+    Group group;
+    group.run_for(seconds(3));
+    group.ask(0, AdmitServer{"a", ServerId{1}, {}});
+    const Acceptor alone = group.at(0).acceptor();
+    group.ask(0, AdmitServer{"b", ServerId{2}, {}});
+    group.ask(0, AdmitServer{"c", ServerId{3}, {}});
+    group.form();
+
+    group.cut_off = 0b1;
+    group.roll_back(0, alone);
+    while (group.at(0).acceptor().accepted->rank <= group.at(1).acceptor().accepted->rank)
+        group.ask(0, Read{});
+    group.cut_off = 0;
+    group.run_for(seconds(3));
+    group.ask(0, Read{});
+
+    EXPECT_TRUE(std::holds_alternative<Done>(group.ask(1, Read{})));
+    EXPECT_EQ(group.at(1).state()->servers.size(), 3U);
 }
 
 }  // namespace

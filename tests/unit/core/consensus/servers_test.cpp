@@ -156,6 +156,21 @@ TEST(Contacts, ServersThatWereGivenUpFollowOnlyWithoutAQuorumOfTheirOwn) {
     EXPECT_EQ(contacts.meet(survivor, "10.0.0.1", {}, start), Reception::welcome);
 }
 
+TEST(Contacts, AServerThatIsAloneIsSplitFromOneThatWasAdmittedLater) {
+    SharedState alone;
+    admit({"a", ServerId{1}, {}}, alone);
+    Contacts contacts(Ordinal{0}, {}, start);
+    EXPECT_EQ(contacts.meet(greeting_of("b"), "10.0.0.2", {&alone, 0, true}, start),
+              Reception::split);
+    EXPECT_FALSE(removal_counts(greeting_of("b"), {&alone, 0, true}));
+
+    // The other may have admitted c while this server was no acceptor yet.
+    SharedState two = alone;
+    admit({"b", ServerId{2}, {}}, two);
+    EXPECT_EQ(contacts.meet(greeting_of("c"), "10.0.0.3", {&two, 0, true}, start),
+              Reception::welcome);
+}
+
 TEST(Packets, KeepTheFieldsBesideAVariant) {
     const WriteRecord write{RecordRevision{7}, *three_servers().record, Fence{3}};
     const auto request =
