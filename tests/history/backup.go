@@ -24,7 +24,7 @@ const (
 	restoreIsAtomic = "after a restore all members serve the old content, or all the new"
 )
 
-// revisionInBackup leaves out the first tenth of the log: the backup may have begun within it.
+// revisionInBackup leaves out the first tenth of the log, which has revisions from before the backup.
 func revisionInBackup(log *Log, random *rand.Rand) int64 {
 	return log.last - random.Int63n(1+log.last*9/10)
 }

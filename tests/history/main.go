@@ -74,6 +74,7 @@ func main() {
 	for seed := options.seed; seed < options.seed+int64(options.rounds); seed++ {
 		for _, line := range playRound(options, seed).lines() {
 			broken = append(broken, fmt.Sprintf("seed %d: %s", seed, line))
+			fmt.Println(line) // also now, since a long run may be interrupted
 		}
 	}
 	for _, line := range broken {

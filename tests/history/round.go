@@ -94,7 +94,16 @@ func (r *Round) start() bool {
 		return false
 	}
 	r.client = r.cluster.connect(r.cluster.endpoints()...)
-	return r.settle("the start")
+	// A fault in the first step could delay the first snapshot until much has been written.
+	hasBackup := eventually(commandTime, func() bool {
+		_, code := r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
+			"--to", filepath.Join(r.dir, "export.db"))
+		return code == 0
+	})
+	if !hasBackup {
+		r.broken(backupMatches, "there is no first snapshot")
+	}
+	return hasBackup && r.settle("the start")
 }
 
 func (r *Round) play(plan []string, random *rand.Rand) {

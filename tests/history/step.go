@@ -43,7 +43,11 @@ func (r *Round) playStep(step Step, random *rand.Rand) bool {
 	commands := slices.Concat(unfinished...)
 	if len(commands) > 0 && commands[0][0] == "scale" {
 		// The command may have ended before it asked, and settling needs to know the size.
-		r.run(commandTime, "scale", fmt.Sprint(r.size))
+		// Servers take no request until they are back from a power cut.
+		eventually(commandTime, func() bool {
+			_, code := r.run(commandTime, "scale", fmt.Sprint(r.size))
+			return code == 0
+		})
 	}
 	if !r.settle(step.text) {
 		return false
