@@ -127,6 +127,8 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         }
         progress.show_problems(*status);
     }
+    if (polling.cluster_has_stopped() && target.prompt().is_on_server)
+        return fail(Exit::unreachable, "this server has stopped; start it, or wait on another one");
     if (polling.cluster_has_stopped())
         return fail(Exit::unreachable,
                     target.name() + ": the cluster is no longer running; start it with quorate up");

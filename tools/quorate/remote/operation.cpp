@@ -156,6 +156,10 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
         if (watched.has_ended() && has_settled(operation, *status)) return Exit::ok;
         progress.show_problems(*status);
     }
+    if (polling.cluster_has_stopped() && target.prompt().is_on_server)
+        return fail(Exit::unreachable,
+                    "this server has stopped; the operation goes on without it. Follow it with "
+                    "quorate wait on another server");
     if (polling.cluster_has_stopped())
         return fail(Exit::unreachable,
                     "the cluster is no longer running; an unfinished operation goes on after " +
