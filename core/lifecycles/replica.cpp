@@ -98,10 +98,25 @@ bool others_know_more(const State& state) {
     const bool confirmed = entry != nullptr && entry->nonce == state.volume.nonce;
     return behind || (!confirmed && lost_commit(state.facts));
 }
+// The store may get the record of another cluster at any step of a claim. Its entry for this
+// replica knows nothing of the data, nor of the nonce that was announced.
+bool record_was_exchanged(const State& state) {
+    const Facts& facts = state.facts;
+    const bool has_foreign_data = facts.disk && facts.disk->shape != DiskShape::empty &&
+                                  facts.disk->identity &&
+                                  facts.disk->identity->lineage != facts.record->lineage;
+    const VolumeState& volume = state.volume;
+    const ReplicaEntry& entry = *own_entry(facts);
+    const bool has_announced =
+        volume.phase == VolumePhase::stamping || volume.phase == VolumePhase::confirming;
+    return has_foreign_data ||
+           (has_announced && entry.nonce_next != volume.nonce && entry.nonce != volume.nonce);
+}
 // The volume may have been judged by a record from a stale cache. The write that announces the
 // nonce succeeds only on the current record, so the volume must pass on that one too (S5).
 bool newer_record_refutes_volume(const State& state) {
     const Facts& facts = state.facts;
+    if (record_was_exchanged(state)) return true;
     if (state.volume.phase != VolumePhase::announcing || !facts.disk || !facts.desired ||
         own_entry(facts)->nonce_next == state.volume.nonce)
         return false;
