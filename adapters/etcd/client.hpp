@@ -32,7 +32,7 @@ struct Endpoint {
     std::optional<Login> login = {};  // absent: the certificate names the user
 };
 
-// Tells whether users, roles or the switch for authentication have changed.
+// Shows whether users, roles or the switch for authentication have changed.
 struct AuthStatus {
     std::uint64_t revision = 0;  // grows with each change, except when authentication is enabled
     bool enabled = false;

@@ -26,7 +26,7 @@ namespace quorate::pki {
 // lock may change files in it.
 Result<machine::FileLock> take_turn(const std::filesystem::path& dir);
 
-// Those who may enter DIR can read a part with this mode, if they are in its group.
+// Users that may enter DIR can read a part with this mode, if they are in its group.
 inline constexpr mode_t group_may_read = 0640;
 
 struct Part {

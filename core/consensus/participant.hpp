@@ -18,7 +18,7 @@
 
 namespace quorate::consensus {
 
-// An agent that was not heard for so long is silent. Two polls in a row may be lost.
+// An agent that has sent nothing for so long is silent. Two polls in a row may be lost.
 inline constexpr Span silent_after = milliseconds(3'500);
 
 struct Prepare {

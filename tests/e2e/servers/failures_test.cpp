@@ -163,7 +163,7 @@ TEST_F(LongFailingServers, StaySplitFromLostOnesThatStillServe) {
     expect_no_write_lost();
 }
 
-TEST_F(LongFailingServers, AreNotToldToGiveUpServersThatServe) {
+TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersThatServe) {
     form(3);
     for (const char* chain : {"INPUT", "OUTPUT"})
         ASSERT_EQ(

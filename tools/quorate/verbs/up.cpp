@@ -254,7 +254,7 @@ void add_up(const Verb& program) {
     auto arguments = std::make_shared<UpArguments>();
     const Verb verb = program.add_verb("up", "runs a cluster on this machine");
     verb.add_option("--replicas", arguments->replicas, "number of replicas, 0 to 9; default: 3");
-    // A person who wants an installed server back must not get a new cluster on its ports.
+    // After `quorate down` on a server, `up` must not found a new cluster on its ports.
     arguments->dir = default_dir();
     verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
         .show_default();
