@@ -30,6 +30,18 @@ bool is_majority(const AcceptorSet& agreeing, const AcceptorSet& set);
 // `agreeing` includes a majority of the proposal's acceptors, and of its former ones if it has any.
 bool is_quorum(const AcceptorSet& agreeing, const Proposal& proposal);
 
+// Counters that no proposal lowers.
+struct GrowthCounts {
+    std::uint64_t takeovers = 0;
+    std::uint64_t reconfigurations = 0;
+    std::uint64_t admissions = 0;
+};
+GrowthCounts growth_of(const Proposal& proposal);
+
+// A server whose disk went back to when it was the only acceptor is a quorum by itself, and can
+// reach any rank. Only these counters show that its proposals do not continue the others'.
+bool is_from_before_others_joined(const Proposal& proposal, const GrowthCounts& other);
+
 // The agent that writes.
 struct Writer {
     AcceptorName name;

@@ -8,11 +8,13 @@
 namespace quorate::consensus {
 namespace {
 
-// No server is admitted without the only one. So that one has gone back to an older copy of its
-// disk, and has gone on from there without an answer from the others.
+// A server that is no acceptor may just have missed the last proposals.
 bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
-    return own.state != nullptr && own.state->servers.size() == 1 &&
-           from.takeovers >= own.takeovers && from.server.admission > own.state->admissions;
+    if (own.acceptor == nullptr || !own.acceptor->accepted) return false;
+    const Proposal& accepted = *own.acceptor->accepted;
+    return accepted.acceptors == AcceptorSet{own.acceptor->name} &&
+           is_from_before_others_joined(
+               accepted, {from.takeovers, from.reconfigurations, from.server.admission});
 }
 
 bool is_split_from(const Greeting& from, const OwnSide& own) {

@@ -21,6 +21,7 @@ struct Greeting {
     std::uint64_t boot = 0;       // random for each life of its process
     std::uint64_t takeovers = 0;  // of the proposal that it has accepted
     std::string address;          // at which it wants to be reached; empty: where this comes from
+    std::uint64_t reconfigurations = 0;  // of the proposal that it has accepted
 };
 
 // Only the messages of a server that is welcome may reach the Participant.
@@ -38,6 +39,7 @@ struct OwnSide {
     // It has a quorum without the sender's side, or had one when they first met. Its etcd may have
     // acknowledged writes that the other side lacks, so only a person can choose.
     bool stands_alone = false;
+    const Acceptor* acceptor = nullptr;
 };
 
 class Contacts {

@@ -45,13 +45,6 @@ const Proposal* proposal_in(const Message& message) {
     return reply != nullptr && reply->acceptor.accepted ? &*reply->acceptor.accepted : nullptr;
 }
 
-// A server whose disk went back to when it was the only one is a quorum by itself, and can reach
-// any rank. Admissions only grow, so they show that its proposals do not continue this one.
-bool is_from_before_others_joined(const Proposal& theirs, const Proposal& own) {
-    return own.rank < theirs.rank && theirs.rank.takeovers == own.rank.takeovers &&
-           theirs.state.servers.size() == 1 && theirs.state.admissions < own.state.admissions;
-}
-
 }  // namespace
 
 Participant::Participant(Acceptor stored, std::uint64_t entropy, Instant now)
@@ -81,8 +74,8 @@ Ready Participant::wake(Instant now) {
 Ready Participant::receive(Ordinal from, const Message& message, Instant now) {
     now_ = now;
     const Proposal* theirs = proposal_in(message);
-    if (theirs != nullptr && acceptor_.accepted &&
-        is_from_before_others_joined(*theirs, *acceptor_.accepted))
+    if (theirs != nullptr && acceptor_.accepted && acceptor_.accepted->rank < theirs->rank &&
+        is_from_before_others_joined(*theirs, growth_of(*acceptor_.accepted)))
         return advance();
     if (const auto* prepare = std::get_if<Prepare>(&message)) {
         if (promise(acceptor_, prepare->ballot)) join_round_of_another();
@@ -324,6 +317,7 @@ bool Participant::end_accept() {
     Proposal chosen = *round.proposed;
     if (!chosen.former.empty()) {
         chosen.former.clear();
+        ++chosen.reconfigurations;
         propose(std::move(chosen));
         return true;
     }

@@ -88,6 +88,8 @@ struct Proposal {
     AcceptorSet acceptors;
     AcceptorSet former;  // not empty: the acceptors change, and both sets must agree
     SharedState state;
+    // How often the acceptors have changed. A change counts once both sets have agreed on it.
+    std::uint64_t reconfigurations = 0;
     bool operator==(const Proposal&) const = default;
 };
 

@@ -251,16 +251,18 @@ void Replication::take_receipt(const Result<std::string>& answer, const std::str
 }
 
 consensus::Greeting Replication::greeting() const {
-    return {self_, boot_, own_side().takeovers, advertised_address(options_)};
+    consensus::GrowthCounts counts;
+    if (participant_ && participant_->acceptor().accepted)
+        counts = growth_of(*participant_->acceptor().accepted);
+    return {self_, boot_, counts.takeovers, advertised_address(options_), counts.reconfigurations};
 }
 
 consensus::OwnSide Replication::own_side() const {
     if (!participant_) return {nullptr, 0, has_met_a_split_};
     const auto& accepted = participant_->acceptor().accepted;
-    // A split also lasts while this server has just started, and has confirmed no state yet.
-    const bool was_alone = has_met_a_split_ && accepted && accepted->state.servers.size() == 1;
-    return {was_alone ? &accepted->state : state(), accepted ? accepted->rank.takeovers : 0,
-            has_met_a_split_ || (state() != nullptr && participant_->missing().empty())};
+    return {state(), accepted ? accepted->rank.takeovers : 0,
+            has_met_a_split_ || (state() != nullptr && participant_->missing().empty()),
+            &participant_->acceptor()};
 }
 
 // The one that has a quorum already goes on. The other takes no part while the first is reported.

@@ -156,19 +156,38 @@ TEST(Contacts, ServersThatWereGivenUpFollowOnlyWithoutAQuorumOfTheirOwn) {
     EXPECT_EQ(contacts.meet(survivor, "10.0.0.1", {}, start), Reception::welcome);
 }
 
+Acceptor founder_with(std::uint64_t servers) {
+    Acceptor founder = founding_acceptor({Ordinal{0}, AcceptorId{1}}, Desired{1});
+    for (std::uint64_t id = 1; id <= servers; ++id)
+        admit({std::to_string(id), ServerId{id}, {}}, founder.accepted->state);
+    return founder;
+}
+
 TEST(Contacts, AServerThatIsAloneIsSplitFromOneThatWasAdmittedLater) {
-    SharedState alone;
-    admit({"a", ServerId{1}, {}}, alone);
+    const Acceptor alone = founder_with(1);
     Contacts contacts(Ordinal{0}, {}, start);
-    EXPECT_EQ(contacts.meet(greeting_of("b"), "10.0.0.2", {&alone, 0, true}, start),
+    EXPECT_EQ(contacts.meet(greeting_of("b"), "10.0.0.2", {nullptr, 0, true, &alone}, start),
               Reception::split);
-    EXPECT_FALSE(removal_counts(greeting_of("b"), {&alone, 0, true}));
+    EXPECT_FALSE(removal_counts(greeting_of("b"), {nullptr, 0, true, &alone}));
 
     // The other may have admitted c while this server was no acceptor yet.
-    SharedState two = alone;
-    admit({"b", ServerId{2}, {}}, two);
-    EXPECT_EQ(contacts.meet(greeting_of("c"), "10.0.0.3", {&two, 0, true}, start),
+    const Acceptor two = founder_with(2);
+    EXPECT_EQ(contacts.meet(greeting_of("c"), "10.0.0.3", {nullptr, 0, true, &two}, start),
               Reception::welcome);
+}
+
+TEST(Contacts, OnlyTheSoleAcceptorIsSplitFromAServerThatKnowsLaterAcceptors) {
+    Greeting later = greeting_of("c");
+    later.reconfigurations = 1;
+    const Acceptor sole = founder_with(3);
+    EXPECT_EQ(Contacts(Ordinal{0}, {}, start).meet(later, "::1", {nullptr, 0, true, &sole}, start),
+              Reception::split);
+
+    Acceptor behind = sole;
+    behind.name = {Ordinal{1}, AcceptorId{2}};
+    EXPECT_EQ(
+        Contacts(Ordinal{1}, {}, start).meet(later, "::1", {nullptr, 0, true, &behind}, start),
+        Reception::welcome);
 }
 
 TEST(Packets, KeepTheFieldsBesideAVariant) {
