@@ -12,10 +12,20 @@ Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) 
 
 void Agreement::loaded(const consensus::Acceptor& acceptor) {
     acceptor_was_rolled_back_ |= progress_of(acceptor) < synced_[acceptor.name.id];
+    growth_[acceptor.name.id] =
+        acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
 }
 
+// S26: a rollback excuses the loss of some writes, but not that of the other acceptors.
 void Agreement::synced(const consensus::Acceptor& acceptor) {
     synced_[acceptor.name.id] = progress_of(acceptor);
+    if (!acceptor.accepted) return;
+    const consensus::Proposal& now = *acceptor.accepted;
+    const consensus::GrowthCounts before = std::exchange(growth_[acceptor.name.id], growth_of(now));
+    if (now.acceptors.size() == 1 && now.former.empty() && now.rank.takeovers == before.takeovers &&
+        now.reconfigurations < before.reconfigurations)
+        findings_.report("S26", name(static_cast<std::uint8_t>(acceptor.name.replica.value)) +
+                                    " follows a server that has gone on alone");
 }
 
 // S26: a round continues every proposal that was chosen before it began, and no two states are

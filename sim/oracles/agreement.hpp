@@ -32,6 +32,7 @@ class Agreement : private PartOfOracles {
     consensus::Proposal newest_;
     std::array<std::uint64_t, Network::size> index_before_round_{};
     std::map<consensus::AcceptorId, Progress> synced_;
+    std::map<consensus::AcceptorId, consensus::GrowthCounts> growth_;
     bool acceptor_was_rolled_back_ = false;
     bool went_back_ = false;
 };

@@ -34,7 +34,7 @@ void Oracles::losing(std::uint8_t o) {
     ever_lost_ = true;
     lost_at_[o] = world_.kernel.now;
     lost_as_[o] = ran_as_[o];
-    looks_honest_[o] = false;
+    looks_honest_[o] = started_unaware_[o] = false;
     same_start_[o] = MemberId{};
     if (std::count(lost_.begin(), lost_.end(), true) > 1)
         world_.coverage.is_true(Sometimes::two_volumes_lost_one_after_the_other);
@@ -83,6 +83,12 @@ void Oracles::record_changed() {
     });
 }
 
+// Without a host, a volume that went back may be a quorum by itself, which the others cannot reach.
+bool Oracles::can_write_back(std::uint8_t o) const {
+    const Agent& agent = *world_.agents[o];
+    return agent.alive() && !agent.frozen() && (world_.has_host() || world_.reaches_store(o));
+}
+
 void Oracles::rolled_back(std::uint8_t o) { note_loss_witness(o); }
 
 // A loss that the record shows is always found. One that only a peer can show is judged when the
@@ -112,8 +118,7 @@ void Oracles::note_loss_witness(std::uint8_t o) {
     if (reveals_loss(world_.store.record)) return;
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const Agent& agent = *world_.agents[other];
-        const bool can_act = agent.alive() && !agent.frozen();
-        if (other != o && can_act && reveals_loss(agent.state().facts.record)) {
+        if (other != o && can_write_back(other) && reveals_loss(agent.state().facts.record)) {
             loss_witness_[o] = other;
             return;
         }
@@ -151,10 +156,23 @@ void Oracles::installing(std::uint8_t o, OperationId restore, const EtcdData& da
     last_command_[o] = last;
 }
 
+// Without a host, the later record may have been with agents that were out of reach when a volume
+// started. If it prevails, the loss is known after all.
+void Oracles::note_revealed_losses(const ClusterRecord& record) {
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
+        const auto& identity = world_.volumes[o].identity;
+        const ReplicaEntry* entry = record.replicas.find(Ordinal{o});
+        if (started_unaware_[o] && identity && entry != nullptr &&
+            identity->nonce != entry->nonce && identity->nonce != entry->nonce_next)
+            losing(o);
+    }
+}
+
 // With the epoch of a restore in the record, the restored cluster is the last one.
 void Oracles::recorded(const ClusterRecord& record) {
     identities_.recorded(record);
     operations_.recorded(record);
+    if (!world_.has_host()) note_revealed_losses(record);
     if (!record.operation || record.operation->stage != OperationStage::done) return;
     const auto installed = installed_.find(record.operation->id.value);
     if (installed == installed_.end()) return;

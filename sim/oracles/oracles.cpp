@@ -328,12 +328,14 @@ void Oracles::after_event() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
+        // The founders did not ask this replica, which gets no more clients.
+        if (founded_unaware() && !world_.desires(o)) continue;
         ++able;
         committers += " " + std::to_string(int{o});
         note_voters(o);
     }
     if (able > 0) ++findings_.counts.able;
-    // A person who restores without a quorum has vouched that the silent replicas are down.
+    // For a restore without a quorum, a person has vouched that the silent replicas are down.
     if (able > 1 && !restored_without_quorum_)
         report("S3", "several leaders can commit at once: replicas" + committers);
 }

@@ -152,6 +152,8 @@ class Oracles : private PartOfWorld {
     void check_floor(std::uint8_t o, const EtcdData& data);
     bool remembers(std::uint8_t peer, std::uint8_t o, MemberId id, LogPosition last) const;
     bool some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last) const;
+    bool can_write_back(std::uint8_t o) const;  // its agent, a record that went back
+    void note_revealed_losses(const ClusterRecord& record);
     void note_loss_witness(std::uint8_t o);
     bool knows_another_cluster(std::uint8_t o, const Lineage& than) const;
     bool founded(ClusterId cluster) const;
@@ -190,8 +192,9 @@ class Oracles : private PartOfWorld {
     bool ever_lost_ = false;
     // The agent that knew, when the volume went back, a record that shows it.
     std::array<std::optional<std::uint8_t>, Network::size> loss_witness_{};
-    std::array<bool, Network::size> looks_honest_{};    // lost, but nothing outside of it shows it
-    std::array<MemberId, Network::size> same_start_{};  // rolled back, and only a peer can show it
+    std::array<bool, Network::size> looks_honest_{};     // lost, but nothing outside of it shows it
+    std::array<bool, Network::size> started_unaware_{};  // its start was excused as unknowable
+    std::array<MemberId, Network::size> same_start_{};   // rolled back, and only a peer can show it
     std::array<Instant, Network::size> lost_at_{};
     std::array<MemberId, Network::size> lost_as_{};  // the identity whose history was lost
     std::array<MemberId, Network::size> ran_as_{};   // the last identity that ran here

@@ -122,16 +122,13 @@ bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last
 // the memory of agents within reach. Any other such start is excused and counted in `unknowable`:
 // together with a member that is down it may lose writes that were acknowledged since.
 void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
-    // The agent that knew the newer record may have ended or been paused since the volume went
-    // back.
-    if (loss_witness_[o]) {
-        const Agent& witness = *world_.agents[*loss_witness_[o]];
-        if (!witness.alive() || witness.frozen()) note_loss_witness(o);
-    }
+    // The agent that knew the newer record may have ended, or been paused or cut off since.
+    if (loss_witness_[o] && !can_write_back(*loss_witness_[o])) note_loss_witness(o);
     const bool excused = no_agent_can_detect(o, data) || misled(o, data);
     same_start_[o] = MemberId{};
     if (!excused) return;
     ++findings_.counts.unknowable;
+    started_unaware_[o] = true;
     looks_honest_[o] = true;
     forgive_all_but(data);
     ran_[data.id.value] = Ran{data.last(), data.term, o};

@@ -145,6 +145,7 @@ struct Volume {
     Journal journal;
     std::optional<StagedRestore> staged;
     std::optional<consensus::Acceptor> acceptor;  // only without a host
+    std::optional<Instant> split_since;  // its server has gone on alone (sim/world/servers.hpp)
 };
 
 }  // namespace quorate::sim

@@ -9,6 +9,8 @@
 namespace quorate::sim {
 namespace {
 
+constexpr Span split_lasts = seconds(20);
+
 consensus::AcceptorName new_acceptor_of(std::uint8_t o, Streams& streams) {
     return {Ordinal{o}, consensus::AcceptorId{streams.draw(o, Purpose::consensus)}};
 }
@@ -24,8 +26,10 @@ void Servers::found() {
 void Servers::start(std::uint8_t o) {
     Streams& streams = world_.kernel.streams;
     std::optional<consensus::Acceptor>& stored = world_.volumes[o].acceptor;
-    if (!stored || stored->name.replica != Ordinal{o})
+    if (!stored || stored->name.replica != Ordinal{o}) {
         stored = consensus::Acceptor{new_acceptor_of(o, streams), {}, {}};
+        world_.volumes[o].split_since.reset();
+    }
     world_.oracles.agreement().loaded(*stored);
     Server& server = servers_[o];
     server.participant.emplace(*stored, streams.draw(o, Purpose::consensus), world_.kernel.now);
@@ -50,8 +54,40 @@ void Servers::happen(const Happening& what) {
     const Agent& agent = *world_.agents[o];
     if (agent.alive() && agent.frozen()) return world_.kernel.schedule(milliseconds(100), what);
     if (what.kind == Kind::consensus_message) return deliver(what);
-    if (agent.alive() && what.guard == servers_[o].wake_guard)
-        carry_out(o, servers_[o].participant->wake(world_.kernel.now));
+    if (agent.alive() && what.guard == servers_[o].wake_guard) wake(o);
+}
+
+// Its own rounds stand for the writes of a server that goes on alone, which raise its rank.
+void Servers::wake(std::uint8_t o) {
+    const std::optional<Instant> split_since = world_.volumes[o].split_since;
+    if (!split_since) return carry_out(o, servers_[o].participant->wake(world_.kernel.now));
+    if (world_.kernel.now >= *split_since + split_lasts) {
+        world_.say("PERSON gives up the server that went on alone");
+        return world_.wipe(o);
+    }
+    for (int round = 0; round < 8 && world_.agents[o]->alive(); ++round)
+        submit(o, unawaited, consensus::Read{}, seconds(1));
+}
+
+// If another agent could have reached it in time, going on is its own fault, which S5 reports.
+bool Servers::goes_on_alone(std::uint8_t o, const consensus::Proposal& chosen) const {
+    if (!is_from_before_others_joined(chosen, growth_of(newest_))) return false;
+    const Instant since = world_.agents[o]->runs_since();
+    bool is_contradicted = false;
+    for (std::uint8_t other = 0; other < Network::size; ++other) {
+        const auto& stored = world_.volumes[other].acceptor;
+        if (other == o || !world_.desires(other) || !stored || !stored->accepted ||
+            !is_from_before_others_joined(chosen, growth_of(*stored->accepted)))
+            continue;
+        is_contradicted = true;
+        const Agent& agent = *world_.agents[other];
+        if (agent.alive() && !agent.frozen() && agent.runs_since() <= since &&
+            world_.network.linked(o, other) && world_.network.linked_since(o, other) <= since &&
+            world_.network.weather == Network::Weather{} &&
+            world_.cluster.medium(other).slow == Span{})
+            return false;
+    }
+    return is_contradicted;
 }
 
 void Servers::deliver(const Happening& what) {
@@ -59,6 +95,7 @@ void Servers::deliver(const Happening& what) {
     Letter& letter = letters_[what.payload];
     letter.free = true;
     if (!world_.agents[o]->alive() || !world_.network.linked(letter.from, o)) return;
+    if (world_.volumes[o].split_since) return;  // consensus::Reception::split
     carry_out(o, servers_[o].participant->receive(Ordinal{letter.from}, letter.message,
                                                   world_.kernel.now));
 }
@@ -73,11 +110,11 @@ void Servers::carry_out(std::uint8_t o, consensus::Ready ready) {
         if (std::holds_alternative<consensus::Prepare>(envelope.message))
             world_.oracles.agreement().round_begins(o);
         if (const auto* chosen = std::get_if<consensus::Chosen>(&envelope.message))
-            if (world_.oracles.agreement().chosen(o, chosen->proposal)) mirror(chosen->proposal);
+            note_chosen(o, chosen->proposal);
         for (std::uint8_t to = 0; to < Network::size; ++to)
             if (to != o) send(o, to, envelope.message);
     }
-    show(o);
+    if (!world_.volumes[o].split_since) show(o);
     for (consensus::RequestEnded& ended : ready.ended)
         if (ended.id != unawaited) world_.agents[o]->store_answered(std::move(ended));
     Server& server = servers_[o];
@@ -88,6 +125,15 @@ void Servers::carry_out(std::uint8_t o, consensus::Ready ready) {
     wake.target = o;
     wake.guard = ++server.wake_guard;
     world_.kernel.schedule(at - world_.kernel.now, wake);
+}
+
+void Servers::note_chosen(std::uint8_t o, const consensus::Proposal& chosen) {
+    std::optional<Instant>& split_since = world_.volumes[o].split_since;
+    if (!split_since && goes_on_alone(o, chosen)) {
+        world_.say("replica " + std::to_string(int{o}) + " goes on alone");
+        split_since = world_.kernel.now;
+    }
+    if (!split_since && world_.oracles.agreement().chosen(o, chosen)) mirror(chosen);
 }
 
 bool Servers::sync(std::uint8_t o) {
@@ -173,10 +219,11 @@ bool Servers::take_over() {
 
 bool Servers::is_on_its_volume(const consensus::AcceptorName& name) const {
     const auto& stored = world_.volumes[name.replica.value].acceptor;
-    return stored && stored->name == name;
+    return stored && stored->name == name && !world_.volumes[name.replica.value].split_since;
 }
 
 bool Servers::reaches_quorum(std::uint8_t o) const {
+    if (world_.volumes[o].split_since) return false;
     consensus::AcceptorSet reached = newest_.acceptors;
     std::erase_if(reached, [&](const consensus::AcceptorName& name) {
         const auto other = static_cast<std::uint8_t>(name.replica.value);

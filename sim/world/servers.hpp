@@ -2,6 +2,10 @@
 // (core/consensus), keeps its acceptor on its volume, and sends its messages over the network that
 // the etcds use. World::store only mirrors what was chosen, for the oracles and for starting and
 // stopping the machines.
+//
+// A founder that went back to when it was the only acceptor, and that no other agent reaches, goes
+// on alone: the cluster is split. Of its side only the consensus is run, not its etcd. After a
+// while a person keeps the other side and wipes its volume, as docs/servers/failures.md says.
 #pragma once
 
 #include <array>
@@ -55,6 +59,9 @@ class Servers : private PartOfWorld {
     };
 
     void carry_out(std::uint8_t o, consensus::Ready ready);
+    bool goes_on_alone(std::uint8_t o, const consensus::Proposal& chosen) const;
+    void note_chosen(std::uint8_t o, const consensus::Proposal& chosen);
+    void wake(std::uint8_t o);
     bool sync(std::uint8_t o);
     void send(std::uint8_t from, std::uint8_t to, const consensus::Message& message);
     void deliver(const Happening& what);
