@@ -216,6 +216,9 @@ void Oracles::founding(std::uint8_t o, const EtcdData& data) {
     const bool founded_unaware = (second && no_agent_knew_) || before_first_start;
     if (founded_unaware) {
         ++findings_.counts.founded_unaware;
+        for (std::uint8_t other = 0; other < Network::size; ++other)
+            silent_at_founding_[other] =
+                !world_.agents[other]->alive() || world_.agents[other]->frozen();
         forgive_all();
         highest_ = {};  // the new cluster counts its revisions from 1, and so does a rebuild of it
         ran_.erase(data.id.value);
@@ -328,8 +331,8 @@ void Oracles::after_event() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
-        // The founders did not ask this replica, which gets no more clients.
-        if (founded_unaware() && !world_.desires(o)) continue;
+        // The founders could not ask this replica, which gets no more clients.
+        if (silent_at_founding_[o] && !world_.desires(o)) continue;
         ++able;
         committers += " " + std::to_string(int{o});
         note_voters(o);

@@ -215,6 +215,7 @@ class Oracles : private PartOfWorld {
     Instant removal_asked_at_;
     std::map<std::uint64_t, Instant> removal_issued_;  // by member id
     std::array<Instant, Network::size> store_cut_at_{};
+    std::array<bool, Network::size> silent_at_founding_{};  // of a second cluster, by its agent
     std::array<Instant, Network::size> defragmented_at_{};
 };
 
