@@ -8,7 +8,7 @@
 namespace quorate::consensus {
 namespace {
 
-// A server that is no acceptor may just have missed the last proposals.
+// Only the sole acceptor can tell. Any other server may just have missed the last proposals.
 bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
     if (own.acceptor == nullptr || !own.acceptor->accepted) return false;
     const Proposal& accepted = *own.acceptor->accepted;

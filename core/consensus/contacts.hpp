@@ -39,7 +39,7 @@ struct OwnSide {
     // It has a quorum without the sender's side, or had one when they first met. Its etcd may have
     // acknowledged writes that the other side lacks, so only a person can choose.
     bool stands_alone = false;
-    const Acceptor* acceptor = nullptr;
+    const Acceptor* acceptor = nullptr;  // as stored; unlike `state`, known right after a start
 };
 
 class Contacts {
