@@ -504,14 +504,9 @@ void Outbox::drain_etcd(std::function<void()> drained) {
 
 void Outbox::acquired(const Command& command, const AcquireLease& acquire) {
     ttl_ = acquire.ttl;
-    const Instant given_up =
-        clock::since_boot() + settings_.policy.command_deadline + limits::outcome_grace;
-    store_tasks_.run([this, id = command.id, ttl = acquire.ttl, given_up] {
+    store_tasks_.run([this, id = command.id, ttl = acquire.ttl] {
         auto fence = store_.acquire(ttl);
-        return std::function<void()>([this, id, fence = std::move(fence), given_up] {
-            // The core no longer waits. It does not know of this lease, so the lease is not renewed
-            // and expires.
-            if (clock::since_boot() >= given_up) return;
+        return std::function<void()>([this, id, fence = std::move(fence)] {
             if (!fence) {
                 ended({id, outcome_of(fence.error(), Refusal::conflict), Nothing{}});
                 return;

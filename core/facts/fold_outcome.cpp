@@ -211,7 +211,12 @@ void note_voters(State& state, const MemberList& now) {
 
 void fold_outcome(State& state, const CommandEnded& ended) {
     const Command* found = state.in_flight.find(ended.id);
-    if (found == nullptr) return;  // of an earlier life, or given up before: not awaited
+    if (found == nullptr) {
+        // The command was given up. But a lease that it brings is renewed until it is released.
+        if (const auto* granted = std::get_if<LeaseGranted>(&ended.result))
+            state.lease.fence = granted->fence;
+        return;
+    }
     const Command command = *found;
     state.in_flight.erase(ended.id);
     const bool done = std::holds_alternative<Done>(ended.outcome);

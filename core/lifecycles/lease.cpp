@@ -84,6 +84,7 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<LeaseState> rules[] = {
     // id  while      when                   do                  then       because
+    {A07,  without,   lease_is_granted,      release,            releasing, "the membership lease was granted after the request had timed out; releases it"},
     {A01,  without,   there_is_work,         acquire,            acquiring, "cluster-wide work is pending; requests the membership lease"},
     {wait, acquiring, request_is_under_way},
     {A02,  acquiring, lease_is_granted,      hold,               holding,   "acquired the membership lease"},

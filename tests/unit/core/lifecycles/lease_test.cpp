@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/facts/fold.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::lease {
@@ -31,6 +32,16 @@ TEST(Authority, AnotherAgentAsksAfterAHeadStart) {
     const Span head_start = Policy{}.authority_stagger * 2;
     EXPECT_EQ("none", moved(turn_lease(with_work(1, head_start + microseconds(-1)))));
     EXPECT_EQ("A01 AcquireLease -> acquiring", moved(turn_lease(with_work(1, head_start))));
+}
+
+// The adapter renews it, so no other agent would ever get it.
+TEST(Authority, ALeaseThatIsGrantedTooLateIsReleased) {
+    State state = test::state(1);
+    state.lease = LeaseState{};
+    const CommandEnded given_up{state.last_command, Done{}, LeaseGranted{Fence{3}}};
+    fold(state, {EventSeq{state.seq.value + 1}, state.now, given_up});
+    EXPECT_EQ("A07 ReleaseLease -> releasing", moved(turn_lease(state)));
+    EXPECT_EQ(Fence{3}, command_of<ReleaseLease>(turn_lease(state)).fence);
 }
 
 TEST(Authority, AnAgentWhoseMemberDoesNotServeLeavesTheWorkToOthers) {
