@@ -62,14 +62,27 @@ bool wants_hashes(const State& state) {
     return state.now >= facts.hashes_at + policy.hash_check_period;
 }
 
+// Members can commit while no agent sees one of them serve. A log that was read before that would
+// count as one that went back (X35), and keep the other members from starting.
+bool log_may_have_grown(const Facts& facts) {
+    const LogIndex read = facts.disk->last.index;
+    return facts.commit_seen.index > read ||
+           std::ranges::any_of(facts.peers, [&](const auto& peer) {
+               const auto& reach = peer.second.report.reach;
+               return reach && reach->commit > read;
+           });
+}
+
 bool wants_position(const State& state) {
     const Facts& facts = state.facts;
     if (state.cluster.phase != ClusterPhase::quorum_lost &&
         state.cluster.phase != ClusterPhase::parked)
         return false;
-    if (!facts.etcd_running || facts.disk || in_flight<ExamineDisk>(state)) return false;
-    return state.now >=
-           std::max(facts.examined_at + facts.settings.policy.retry_period, may_examine_at(state));
+    if (!facts.etcd_running || in_flight<ExamineDisk>(state)) return false;
+    if (facts.disk && !log_may_have_grown(facts)) return false;
+    const Policy& policy = facts.settings.policy;
+    const Span pause = facts.disk ? policy.restart_backoff_max : policy.retry_period;
+    return state.now >= std::max(facts.examined_at + pause, may_examine_at(state));
 }
 
 bool examines_again(const State& state) {

@@ -101,6 +101,15 @@ TEST(Look, E03HowFarTheVolumeReachesWhenQuorumIsLost) {
     state.facts.disk = test::disk();
     EXPECT_EQ(Wanted{}, looks(state));
 }
+TEST(Look, E03AgainWhenMembersHaveCommittedMoreThanWasRead) {
+    State state = content_with_what_it_knows();
+    state.cluster.phase = ClusterPhase::quorum_lost;
+    state.facts.disk = test::disk();
+    state.facts.commit_seen.index = LogIndex{601};
+    EXPECT_EQ(Wanted{E03}, looks(state));
+    state.facts.examined_at = state.now;
+    EXPECT_EQ(Wanted{}, looks(state));
+}
 TEST(Look, E03WhetherAParkedVolumeIsStillInUse) {
     State state = content_with_what_it_knows();
     state.replica.phase = ReplicaPhase::parked;
