@@ -18,17 +18,18 @@ std::uint64_t Contents::list_of(std::uint8_t leader) const {
 }
 
 // Only comparisons of voters count: missing content on a learner says nothing about the leader. A
-// member that a majority agrees with is no longer a suspect, whichever agent suspected it.
+// member that a majority agrees with is no longer a suspect, whichever agent suspected it, and also
+// when the answers arrive while no member leads.
 void Contents::observed(std::uint8_t agent, CommandId asked, const ContentCompared& compared) {
     const auto leader = world_.cluster.able_leader();
     const Command* command = world_.agents[agent]->state().in_flight.find(asked);
-    if (!leader || command == nullptr) return;
+    if (command == nullptr) return;
     std::map<std::uint32_t, std::size_t> with_it;
     std::set<std::int64_t> compacted;
     std::size_t answered = 0;
     for (const auto& [ordinal, hash] : compared.hashes) {
         if (!hash.answered) continue;
-        const auto& conf = world_.cluster.process(*leader).conf;
+        const auto& conf = world_.cluster.process(leader.value_or(agent)).conf;
         const bool votes =
             std::any_of(conf.begin(), conf.end(), [&, &one = hash](const View& view) {
                 return view.id == one.member_id && !view.learner;
@@ -47,6 +48,7 @@ void Contents::observed(std::uint8_t agent, CommandId asked, const ContentCompar
                 found[o].reset();
             continue;
         }
+        if (!leader) continue;
         Suspect& suspect = suspects_[agent][o].emplace(Suspect{});
         suspect.life = world_.agents[agent]->life();
         suspect.asked = asked;

@@ -203,6 +203,19 @@ std::string take_next_step(World& world) {
     return choose_the_cluster_of_a_volume(world) ? "choosing which cluster to keep" : "";
 }
 
+// A volume that went back unnoticed has led the same term again. Members that no fault has changed
+// then hold different acknowledged writes, and a person chooses between them.
+bool has_two_histories(const World& world) {
+    if (!world.oracles.went_back_unaware()) return false;
+    const auto is_unchanged = [&](std::uint8_t o) {
+        return world.cluster.serves(o) && world.cluster.data(o)->changed == 0;
+    };
+    for (std::uint8_t a = 0; a < World::size; ++a)
+        for (std::uint8_t b = 0; b < a; ++b)
+            if (is_unchanged(a) && is_unchanged(b) && world.content_differs(a, b)) return true;
+    return false;
+}
+
 std::string listed(const std::vector<std::string>& texts) {
     std::string all;
     for (const std::string& text : texts)
@@ -236,6 +249,7 @@ Conclusion conclude(World& world, Operator person) {
     // Two clusters were founded, and no agent could know of both: a person chooses.
     if (parked && world.oracles.founded_unaware()) return {Ending::parked, *parked, after()};
     if (parked && world.oracles.content_is_undecidable()) return {Ending::parked, *parked, after()};
+    if (parked && has_two_histories(world)) return {Ending::parked, *parked, after()};
     // After a person removed a member, it may not know of that (class operator, excuses L1).
     const bool left_by_hand = world.by_hand_at != Instant{} && !world.cluster.able_leader();
     // After false reports a replica may park although its volume is whole. A person then decides.
