@@ -12,7 +12,6 @@
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/seed/rebuild.hpp"
-#include "core/base/limits.hpp"
 #include "core/rules/needs.hpp"
 
 namespace quorate::agent {
