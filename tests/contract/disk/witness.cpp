@@ -6,42 +6,47 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <mutex>
 #include <utility>
 
 namespace {
 
-std::vector<std::string>& calls() {
-    static std::vector<std::string> noted;
-    return noted;
-}
-
+// Some tests sync and rename in two threads at once.
+std::mutex guard;
+std::vector<std::string> noted;
 int left = -1;  // calls until the process ends; negative: no limit
 
-void count() {
+void note(std::string call) {
+    const std::scoped_lock lock(guard);
     if (left == 0) ::_exit(0);
     if (left > 0) --left;
+    noted.push_back(std::move(call));
 }
 
 }  // namespace
 
 extern "C" int fsync(int descriptor) {
-    count();
     std::error_code ignored;
     const auto link = "/proc/self/fd/" + std::to_string(descriptor);
-    calls().push_back("fsync " + std::filesystem::read_symlink(link, ignored).string());
+    note("fsync " + std::filesystem::read_symlink(link, ignored).string());
     return static_cast<int>(::syscall(SYS_fsync, descriptor));
 }
 
 extern "C" int rename(const char* from, const char* to) noexcept {
-    count();
-    calls().push_back(std::string("rename ") + from + " " + to);
+    note(std::string("rename ") + from + " " + to);
     return static_cast<int>(::syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0));
 }
 
 namespace quorate::disk {
 
-std::vector<std::string> witnessed() { return std::exchange(calls(), {}); }
+std::vector<std::string> witnessed() {
+    const std::scoped_lock lock(guard);
+    return std::exchange(noted, {});
+}
 
-void end_after(int calls) { left = calls; }
+void end_after(int calls) {
+    const std::scoped_lock lock(guard);
+    left = calls;
+}
 
 }  // namespace quorate::disk
