@@ -168,8 +168,14 @@ std::optional<Finding> of_own_etcd(const State& state) {
         ChildExit exit = *facts.last_exit;
         // A process that is killed has no time to log why.
         if (exit.exit_class == ExitClass::killed) exit.last_line.clear();
-        return trouble(explain(Observation{EtcdExited{exit}}),
-                       "restarts etcd, attempt " + to_string(state.process.failures));
+        Finding found = trouble(explain(Observation{EtcdExited{exit}}),
+                                "restarts etcd, attempt " + to_string(state.process.failures));
+        // J06 replaces such data only while other members serve.
+        if (facts.repeated_exit.times >= 3 && !some_member_serves(facts))
+            found.next_step.advice =
+                "if this is the only copy and it is damaged, restore a backup; first " +
+                found.next_step.advice;
+        return found;
     }
     if (!facts.etcd_running)
         return work(self, quiet_since(facts, self), "etcd is not running",
@@ -297,9 +303,19 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
 std::optional<Finding> of_space(const State& state) {
     const SpaceState& space = state.space;
     const auto full = [&](std::string doing) {
-        return work({}, space.since, "the database is full, and etcd refuses writes",
-                    std::move(doing));
+        return work({}, space.since, database_is_full, std::move(doing));
     };
+    const MemberStatus own = last_answer(state.facts, state.facts.settings.self);
+    if (own.alarm_nospace && own.storage && own.storage->disk_free &&
+        *own.storage->disk_free < own.db_size_in_use)
+        return Finding{Topic::replica,
+                       state.facts.settings.self,
+                       {},
+                       "the database is full, and this replica's disk has no room to defragment it",
+                       "tries again; etcd refuses writes until that succeeds",
+                       {"free " + to_string((own.db_size_in_use.value >> 20) + 1) +
+                            " MiB on its disk, or enlarge the disk",
+                        {}}};
     switch (space.phase) {
         case SpacePhase::wanting:
             return full("frees space as soon as all members are serving");

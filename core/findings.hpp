@@ -12,6 +12,9 @@
 
 namespace quorate {
 
+// Finding::what while the NOSPACE alarm stands and the agents are freeing space.
+inline constexpr const char* database_is_full = "the database is full, and etcd refuses writes";
+
 // From symptoms to causes: the step of a later topic is the one to take first.
 enum class Topic : std::uint8_t {
     work,      // long work that goes as it should

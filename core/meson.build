@@ -6,7 +6,7 @@ core_model = static_library('core_model',
   include_directories: root, link_with: core_base)
 core_facts = static_library('core_facts',
   'facts/doubts.cpp', 'facts/evidence.cpp', 'facts/fold.cpp', 'facts/growth.cpp',
-  'facts/judging.cpp', 'facts/memory.cpp', 'facts/strength.cpp',
+  'facts/judging.cpp', 'facts/memory.cpp', 'facts/sizes.cpp', 'facts/strength.cpp',
   'facts/fold_outcome.cpp', 'facts/fold_record.cpp',
   include_directories: root, link_with: core_model,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
@@ -22,6 +22,8 @@ core_rules = static_library('core_rules',
   'rules/operations.cpp', 'rules/adoption.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
+core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp',
+  include_directories: root, link_with: core_rules, cpp_args: '-fno-exceptions')
 
 boost = dependency('boost', version: '>= 1.81', include_type: 'system')
 # Not with clang: it refuses a precompiled header from ccache, because the files are newer.

@@ -169,7 +169,7 @@ class Stepping {
         if (std::holds_alternative<ExitAgent>(body)) state_.exiting = true;
         Command command;
         command.id = CommandId{state_.last_command.value + 1};
-        command.deadline = state_.now + deadline_of(body);
+        command.deadline = state_.now + time_allowed(body, state_.facts.settings);
         command.body = std::move(body);
         state_.last_command = command.id;
         if (has_outcome(command.body)) {
@@ -177,18 +177,6 @@ class Stepping {
             state_.in_flight[command.id] = command;
         }
         decision_.commands.push_back(std::move(command));
-    }
-
-    Span deadline_of(const CommandBody& body) const {
-        const Policy& policy = state_.facts.settings.policy;
-        if (std::holds_alternative<PrepareData>(body)) return preparation_limit(policy);
-        if (std::holds_alternative<RebuildEtcd>(body) ||
-            std::holds_alternative<InstallData>(body) || std::holds_alternative<Compact>(body) ||
-            std::holds_alternative<Defragment>(body))
-            return policy.command_deadline * 30;
-        if (std::holds_alternative<StopEtcd>(body)) return policy.stop_grace * 2;
-        if (std::holds_alternative<ExamineDisk>(body)) return policy.command_deadline * 6;
-        return policy.command_deadline;
     }
 
     // The replica that a listed member belongs to. A member that belongs to no replica and never

@@ -43,3 +43,12 @@ build() {
     [[ $(ninja -C "$dir" -n "$@" 2>&1) == *'no work to do'* ]] && return
     ninja -C "$dir" -j "$(build_jobs)" "$@" >&2 || die "the build in $dir failed: the first error is above"
 }
+
+# install_other_etcds DIR ETCD...: each goes to DIR/etcd-MINOR, so that its path outlasts a new patch release.
+install_other_etcds() {
+    local other release
+    for other in "${@:2}"; do
+        release=$(basename "${other%/*}")
+        install -D --mode=755 --target-directory="$1/etcd-${release%.*}" "${other%/*}"/{etcd,etcdutl}
+    done
+}

@@ -213,6 +213,8 @@ class Agent {
             if (backup_) backup_->refresh();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             probing_.prober.syncs_take(health_.sync_time_so_far());
+            probing_.prober.disk_has_free(health_.disk_free());
+            probing_.prober.backup_has_read(backup_ ? backup_->read_up_to() : std::nullopt);
             follow_state();  // indexes change without events; this shows them to people
             stop_.tick(inbox_.state(), outbox_.etcd_pid() != 0);
             reporter_.tick(inbox_.now());

@@ -207,6 +207,11 @@ void Backup::note_progress(BackupProgress progress) {
         failing_since_ = now;
 }
 
+std::optional<Revision> Backup::read_up_to() const {
+    if (settings_ && !(settings_->enabled && settings_->continuous)) return std::nullopt;
+    return is_responsible() ? progress_.written_revision : Revision{};
+}
+
 BackupReport Backup::report() const {
     BackupReport report{.known = settings_.has_value()};
     if (wanted_ && !settings_trouble_.empty())

@@ -37,6 +37,7 @@ class Backup {
     // Reads the settings and the program's report on a worker, and acts on them later.
     void refresh();
     BackupReport report() const;
+    std::optional<Revision> read_up_to() const;  // StorageStatus::backed_up
 
   private:
     struct Request;

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/agent/comparison.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/agent/peers.hpp"
 #include "adapters/base/files.hpp"
@@ -13,6 +14,7 @@
 #include "adapters/pki/ca.hpp"
 #include "adapters/seed/rebuild.hpp"
 #include "core/rules/needs.hpp"
+#include "core/rules/waking.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -61,38 +63,6 @@ CommandEnded disarmed(etcd::Client& client, CommandId id, etcd::AlarmKind kind,
         if (auto done = client.disarm(member, kind, deadline); !std::holds_alternative<Done>(done))
             return answered(id, std::move(done));
     return {id, Done{}, Nothing{}};
-}
-
-etcd::Answer<ContentHash> hash_at(etcd::Client& client, const MemberStatus& status, Revision at,
-                                  Span deadline) {
-    return status.learner ? client.peer_hash(at, status.cluster_id, deadline)
-                          : client.hash(at, deadline);
-}
-
-// Hashes at the lowest current revision, so that every one of them can answer. Learners are asked
-// on their peer port (docs/etcd-facts.md#learners).
-ContentCompared compare(Members& members, const std::vector<Ordinal>& replicas, Span deadline) {
-    SmallMap<Ordinal, MemberStatus> statuses;
-    ContentCompared compared;
-    for (const Ordinal ordinal : replicas) {
-        const MemberStatus status = members.client(ordinal)->status(deadline);
-        compared.hashes[ordinal].member_id = status.member_id;
-        if (!status.answers) continue;
-        if (compared.revision == Revision{} || status.revision < compared.revision)
-            compared.revision = status.revision;
-        statuses[ordinal] = status;
-    }
-    for (const auto& [ordinal, status] : statuses) {
-        ContentHash& hash = compared.hashes[ordinal];
-        hash.revision = status.revision;
-        const auto answer = hash_at(*members.client(ordinal), status, compared.revision, deadline);
-        const auto* got = std::get_if<ContentHash>(&answer);
-        if (got == nullptr) continue;
-        hash = *got;
-        hash.member_id = status.member_id;
-        hash.answered = true;
-    }
-    return compared;
 }
 
 // The etcd release that served last on this volume, from the record as it was at the last claim.
@@ -209,8 +179,8 @@ struct Outbox::Execute {
     void operator()(const StartEtcd& body) const { box.start_etcd(command, body); }
     void operator()(const StopEtcd& body) const { box.stop_etcd(command, body); }
     void operator()(const RebuildEtcd& body) const {
-        // The core waits 30 deadlines: a third for each of the start, the snapshot and the restore.
-        box.on_worker(command, [&config = box.config_, body, each = deadline * 10](CommandId id) {
+        const Span each{deadline.us / 3};  // of the start, the snapshot and the restore
+        box.on_worker(command, [&config = box.config_, body, each](CommandId id) {
             return ended_with(id, rebuild_etcd(config, body, each), Refusal::not_possible,
                               Nothing{});
         });
@@ -293,7 +263,7 @@ struct Outbox::Execute {
     }
     void operator()(const CompareContent& body) const {
         box.on_worker(command, [&members = box.members_, body, d = deadline](CommandId id) {
-            return CommandEnded{id, Done{}, compare(members, body.replicas, d)};
+            return CommandEnded{id, Done{}, compare_content(members, body, d)};
         });
     }
     void operator()(const DisarmCorrupt& body) const {
@@ -303,20 +273,25 @@ struct Outbox::Execute {
                     });
     }
     void operator()(const Compact& body) const {
-        under_lease(
-            body.via, body.fence, [at = body.at, d = deadline](etcd::Client& client, CommandId id) {
-                // A real compaction to 0 can make etcd raise the CORRUPT alarm
-                // (docs/etcd-facts.md#content-hashes).
-                return answered(
-                    id, at == Revision{} ? client.commit_no_op(d) : client.compact(at, d * 30));
-            });
+        const auto compact = [at = body.at, d = deadline,
+                              brief = box.settings_.policy.command_deadline](etcd::Client& client,
+                                                                             CommandId id) {
+            // A real compaction to 0 can make etcd raise the CORRUPT alarm
+            // (docs/etcd-facts.md#content-hashes).
+            return answered(id,
+                            at == Revision{} ? client.commit_no_op(brief) : client.compact(at, d));
+        };
+        if (body.fence != Fence{}) return under_lease(body.via, body.fence, compact);
+        box.on_worker(command, [compact, client = box.members_.client(body.via)](CommandId id) {
+            return compact(*client, id);
+        });
     }
     void operator()(const Defragment& body) const {
         auto* self = &box;
         box.tasks_.run([self, body, id = command.id, d = deadline,
                         client = box.members_.client(body.replica)] {
             CommandEnded outcome = self->still_fenced(body.fence)
-                                       ? answered(id, client->defragment(d * 30))
+                                       ? answered(id, client->defragment(d))
                                        : without_lease(id);
             return std::function<void()>([self, body, outcome = std::move(outcome)] {
                 self->ended(outcome);
@@ -359,7 +334,7 @@ struct Outbox::Execute {
         const Instant given_up =
             clock::since_boot() + (changes_membership(command.body)
                                        ? std::min(deadline, membership_change_is_sent_within)
-                                       : deadline);
+                                       : box.settings_.policy.command_deadline);
         box.on_worker(
             command, [self, fence, ask, given_up, client = box.members_.client(via)](CommandId id) {
                 if (!self->still_fenced(fence)) return without_lease(id);
@@ -374,7 +349,7 @@ struct Outbox::Execute {
 
 void Outbox::release(std::span<const Command> commands) {
     for (const Command& command : commands)
-        std::visit(Execute{*this, command, settings_.policy.command_deadline}, command.body);
+        std::visit(Execute{*this, command, time_allowed(command.body, settings_)}, command.body);
 }
 
 void Outbox::on_worker(const Command& command, Work work) { in(tasks_, command, std::move(work)); }

@@ -6,6 +6,19 @@
 #include "core/facts/growth.hpp"
 
 namespace quorate::agent {
+namespace {
+
+// A member that is idle is not asked again.
+std::optional<StorageStatus> storage_of(etcd::Client& client, const MemberStatus& status,
+                                        const MemberStatus& before, Span deadline) {
+    if (before.storage && before.applied == status.applied) return before.storage;
+    const Revision known = before.storage ? before.storage->compacted : Revision{};
+    const auto answer = client.storage(known, status.revision, deadline);
+    const auto* storage = std::get_if<StorageStatus>(&answer);
+    return storage != nullptr ? std::optional(*storage) : std::nullopt;
+}
+
+}  // namespace
 
 Prober::Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
                Names* names, std::function<bool(Ordinal)> machine_is_away)
@@ -94,7 +107,9 @@ void Prober::ask(Ordinal ordinal) {
     if (own && !own_runs_) return answered(ordinal, MemberStatus{}, std::nullopt);
     target.under_way = true;
     const Span deadline = std::max({settings_.policy.probe_period, seconds(1), slow_deadline_});
-    tasks_.run([this, ordinal, deadline, own] {
+    const auto last = latest_.find(ordinal.value);
+    tasks_.run([this, ordinal, deadline, own,
+                before = last == latest_.end() ? MemberStatus{} : last->second] {
         auto client = members_.client(ordinal);
         MemberStatus status = client->status(deadline);
         if (!status.answers && members_.turn(ordinal)) {
@@ -108,6 +123,8 @@ void Prober::ask(Ordinal ordinal) {
             auto answer = client->members(Freshness::local, deadline);
             if (auto* got = std::get_if<MemberList>(&answer)) list = std::move(*got);
         }
+        if (own && status.serves && !status.refuses_agents)
+            status.storage = storage_of(*client, status, before, deadline);
         return std::function<void()>([this, ordinal, own, status, list = std::move(list)] {
             if (status.answers || own || names_ == nullptr)
                 answered(ordinal, status, list);
@@ -130,7 +147,7 @@ void Prober::was_silent(Ordinal ordinal) {
     });
 }
 
-void Prober::answered(Ordinal ordinal, const MemberStatus& status, std::optional<MemberList> list) {
+void Prober::answered(Ordinal ordinal, MemberStatus status, std::optional<MemberList> list) {
     const auto found = targets_.find(ordinal.value);
     if (found == targets_.end()) return;
     Target& target = found->second;
@@ -139,6 +156,10 @@ void Prober::answered(Ordinal ordinal, const MemberStatus& status, std::optional
         target.again = false;
         ask(ordinal);
         return;
+    }
+    if (status.storage) {
+        status.storage->backed_up = backed_up_;
+        status.storage->disk_free = disk_free_;
     }
     const MemberStatus before = std::exchange(latest_[ordinal.value], status);
     // The member no longer answers. First posts how far it had come, which was not posted while it
@@ -158,7 +179,7 @@ void Prober::answered(Ordinal ordinal, const MemberStatus& status, std::optional
 }
 
 bool Prober::due(const Target& target, const MemberStatus& status) const {
-    const bool changed = !target.posted || without_growth(*target.posted) != without_growth(status);
+    const bool changed = !target.posted || is_news(*target.posted, status, quota_of(settings_));
     return changed || clock::since_boot() >= target.posted_at + settings_.policy.heartbeat_period;
 }
 

@@ -1,6 +1,7 @@
 // Probes the replicas' client ports each period. Posts changes, and unchanged answers at a slow
-// heartbeat. It decides nothing. Values that grow by themselves (index, revision, size) do not
-// count as changes. A replica whose name does not resolve was not probed, and its status says so.
+// heartbeat. It decides nothing. Values that grow by themselves (index, revision, size) seldom
+// count as changes (core/facts/growth.hpp). A replica whose name does not resolve was not probed,
+// and its status says so.
 #pragma once
 
 #include <functional>
@@ -35,6 +36,9 @@ class Prober {
     // A read waits for the syncs of the writes before it, on several members. So on slow disks a
     // probe gets more time.
     void syncs_take(Span sync_time) { slow_deadline_ = std::min(sync_time * 15, seconds(5)); }
+    // These two fields of StorageStatus do not come from etcd.
+    void backup_has_read(std::optional<Revision> revision) { backed_up_ = revision; }
+    void disk_has_free(std::optional<Bytes> bytes) { disk_free_ = bytes; }
     // Probes this replica at once, because there is news of it.
     void ask_now(Ordinal ordinal);
     // Probes this replica often for a moment, because its member is about to start or to become a
@@ -61,7 +65,7 @@ class Prober {
     void tick();
     void ask_often(Ordinal ordinal, int times);
     void ask(Ordinal ordinal);
-    void answered(Ordinal ordinal, const MemberStatus& status, std::optional<MemberList> list);
+    void answered(Ordinal ordinal, MemberStatus status, std::optional<MemberList> list);
     void was_silent(Ordinal ordinal);
     bool due(const Target& target, const MemberStatus& status) const;
 
@@ -73,6 +77,8 @@ class Prober {
     Settings settings_;
     Post post_;
     Span slow_deadline_;
+    std::optional<Revision> backed_up_ = Revision{};
+    std::optional<Bytes> disk_free_;
     Names* names_;
     std::function<bool(Ordinal)> machine_is_away_;
     bool own_runs_ = false;

@@ -58,6 +58,7 @@ struct Service::Shared {
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
         now.quota = quota_in_force(config.extra_arguments);
+        now.snapshot_count = config.snapshot_count;
         now.disk_stalls = stalled.has_value();
         if (stalled && first_unready(now.problems) == nullptr)
             now.problems.emplace_back(causes::disk_hangs(config)).since = clock::wall() - *stalled;

@@ -70,6 +70,7 @@ void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> r
     const bool is_away = state.retry.store.failures > 0 ||
                          (state.has_unsent && state.store_task && store_task_.is_open());
     report_.progress.waiting_bytes = is_away ? spool_.size() : 0;
+    report_.progress.written_revision = tail_ ? tail_->written() : Revision{};
     report_.publish(state, rules);
 }
 

@@ -137,6 +137,7 @@ void FollowReport::publish(const BackupRun& run, std::span<const RuleId> rules) 
                                         {"drilled_at_us", progress.drilled_at.us},
                                         {"drill_trouble", progress.drill_trouble},
                                         {"waiting_bytes", progress.waiting_bytes},
+                                        {"written_revision", progress.written_revision.value},
                                         {"trouble", advice.cause},
                                         {"next_step", advice.next_step},
                                         {"failures", delay.retry.failures},

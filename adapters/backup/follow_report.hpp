@@ -27,6 +27,7 @@ struct FollowProgress {
     std::string drill_trouble;
     std::uint64_t waiting_bytes = 0;  // in the spool, while the store does not take them
     std::uint64_t stored_bytes = 0;   // by this run
+    Revision written_revision;        // to the store or the spool; 0: no chain is followed
 };
 
 class FollowReport {

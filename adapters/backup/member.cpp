@@ -30,6 +30,9 @@ Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
 
 Result<etcd::Tls> tls_for(const EtcdAccess& access, const fs::path& scratch) {
     const fs::path keys = access.keys;
+    if (keys.empty())
+        return refused("is needed for https: a folder with ca.crt, client.crt and client.key",
+                       "--keys");
     if (!access.user.empty() && !present(keys / "client.crt") && !present(keys / "ca.key"))
         return etcd::Tls{keys / "ca.crt", {}, {}};
     const fs::path own = QUORATE_TRY(keys_of_client(keys, scratch));
@@ -88,7 +91,11 @@ Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access
                              : "has authentication on, and refuses this client; give --user and "
                                "--password-file of a user with the role root",
                        url);
-    if (!status.answers) return unavailable("does not answer", url);
+    if (!status.answers)
+        return unavailable(
+            std::string("does not answer; check the address, and whether etcd expects ") +
+                (tls ? "these certificates" : "https:// and --keys"),
+            url);
     return ServingMember{
         {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
          name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},

@@ -13,6 +13,7 @@ enum class Exit {
     journal = 6,      // a journal cannot be used, is damaged, or does not replay
     snapshot = 7,     // a snapshot is damaged, or etcd does not restore it
     cancelled = 8,    // a person has cancelled the operation that the command was watching
+    findings = 9,     // `check` has found something
 };
 
 }  // namespace quorate

@@ -85,6 +85,10 @@ Settings settings_of(const AgentConfig& config) {
     // The core gets a quota only if it is a limit: without a limit etcd never raises NOSPACE.
     const std::int64_t quota = named_quota(config.extra_arguments).value_or(0);
     if (quota > 0) settings.quota = Bytes{static_cast<std::uint64_t>(quota)};
+    if (quota < 0) settings.policy.compacts = false;
+    const auto retention = value_of("auto-compaction-retention", config.extra_arguments);
+    settings.etcd_compacts =
+        retention && retention->find_first_of("123456789") != std::string::npos;
     settings.addresses = config.network.members;
     settings.begins_with = config.restore.begins_with;
     settings.backs_up = config.backup.has_value();

@@ -21,9 +21,10 @@ constexpr Span span_max = hours(24 * 365);
 constexpr Bytes journal_least{std::uint64_t{1} << 20};  // a snapshot and a tail must fit
 
 using Arguments = std::vector<std::string>;
-using Field = std::variant<Span Policy::*, Span Choices::*, std::uint32_t Choices::*,
-                           Bytes Choices::*, Arguments Choices::*, std::string Choices::*,
-                           PeersOver Choices::*, std::optional<Bytes> Choices::*>;
+using Field =
+    std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
+                 std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
+                 std::string Choices::*, PeersOver Choices::*, std::optional<Bytes> Choices::*>;
 
 struct Key {
     const char* name;
@@ -56,6 +57,10 @@ constexpr Key keys[] = {
     {"stop_grace",           &Policy::stop_grace,           none, "time between SIGTERM and SIGKILL for an etcd that has no clients left"},
     {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
     {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
+    {"damaged_after",        &Policy::damaged_after,        none, "how long etcd must exit in the same way at every start, while the other members serve, before its data is replaced; 0s never does"},
+    {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, unless kube-apiserver or etcd compacts it; off: only after a NOSPACE alarm"},
+    {"defragment_after",     &Policy::defragment_after,     none, "how long much of a member's database file must be unused before the member restarts to defragment it; 0s never does"},
+    {"slowest_rate",         &Policy::slowest_rate,         none, "the least that a member is expected to send, copy or read of its database in a second; timeouts grow with the database at this rate"},
     {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},
     {"peers_over",           &Choices::peers_over,          none, "how agents reach each other: unix (sockets in the cluster directory) or tcp (a dedicated port)"},
     {"grace_period",         &Choices::grace_period,        none, "time between SIGTERM and SIGKILL for an agent"},
@@ -89,6 +94,14 @@ Result<void> put(Span& field, const Key& key, const std::string& value) {
         return bad_value(key.name, value,
                          "from " + to_text(key.least) + " to " + to_text(span_max));
     field = *span;
+    return {};
+}
+
+Result<void> put(bool& field, const Key& key, const std::string& value) {
+    // YAML 1.1, which Helm reads, makes true and false of on and off.
+    if (value != "on" && value != "off" && value != "true" && value != "false")
+        return bad_value(key.name, value, "on or off");
+    field = value == "on" || value == "true";
     return {};
 }
 
@@ -165,6 +178,7 @@ Result<void> put(PeersOver& field, const Key& key, const std::string& value) {
     return bad_value(key.name, value, "unix or tcp");
 }
 
+std::string text_of(bool on) { return on ? "on" : "off"; }
 std::string text_of(Span span) { return to_text(span); }
 std::string text_of(std::uint32_t number) { return std::to_string(number); }
 std::string text_of(Bytes bytes) { return to_text(bytes); }
@@ -184,6 +198,8 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         Choosable& choices;
         const Use& use;
         auto operator()(Span Policy::*field) const { return use(choices.policy.*field); }
+        auto operator()(bool Policy::*field) const { return use(choices.policy.*field); }
+        auto operator()(Bytes Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(Span Choices::*field) const { return use(choices.*field); }
         auto operator()(std::uint32_t Choices::*field) const { return use(choices.*field); }
         auto operator()(Bytes Choices::*field) const { return use(choices.*field); }

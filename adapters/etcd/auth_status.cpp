@@ -37,7 +37,7 @@ Answer<bool> all_members_know_auth_status(Link& link, const std::string& version
     if (!version.starts_with("3.5.")) return !version.starts_with("3.4.");
     pb::DowngradeRequest request;
     request.set_version("3.4");
-    auto answer = call(link, methods::validate_downgrade, request, until);
+    auto answer = call(link, methods::downgrade, request, until);
     if (const auto* unclear = std::get_if<Unknown>(&answer)) {
         if (unclear->text.ends_with("invalid downgrade target version")) return false;
         if (unclear->text.ends_with("downgrade job in progress")) return true;

@@ -37,16 +37,27 @@ Answer<pb::RangeResponse> linearizable_read(Link& link, gpr_timespec until) {
     return call(link, methods::range, request, until);
 }
 
-// True only if this member has not compacted up to `at`. A learner answers too.
-bool has_history_before(Revision at, Link& link, gpr_timespec until) {
-    if (at.value < 2) return false;  // revision 0 would mean "now"
+// Needs no quorum, and a learner answers too. Revision 0 means "now".
+Answer<pb::RangeResponse> count_locally(Link& link, const std::string& key, Revision at,
+                                        gpr_timespec until) {
     pb::RangeRequest request;
-    request.set_key(std::string(1, '\0'));
-    request.set_revision(at.value - 1);
+    request.set_key(key);
+    request.set_revision(at.value);
     request.set_serializable(true);
     request.set_count_only(true);
-    return std::holds_alternative<pb::RangeResponse>(call(link, methods::range, request, until));
+    return call(link, methods::range, request, until);
 }
+
+// True only if this member has not compacted up to `at`.
+bool has_history_before(Revision at, Link& link, gpr_timespec until) {
+    return at.value >= 2 && std::holds_alternative<pb::RangeResponse>(
+                                count_locally(link, std::string(1, '\0'), {at.value - 1}, until));
+}
+
+// kube-apiserver writes the first with each compaction, whatever its prefix is, but not before it
+// has run for five minutes [k8s.io/apiserver pkg/storage/etcd3/compact.go].
+constexpr const char* keys_of_kube_apiserver[] = {"/registry/namespaces/kube-system",
+                                                  "compact_rev_key"};
 
 // etcd looks at permissions after the read went through a quorum (v3.6.16 v3_server.go Range), so
 // that refusal proves the same.
@@ -103,6 +114,7 @@ MemberStatus from_wire(const pb::StatusResponse& status) {
     member.db_size_in_use =
         Bytes{static_cast<std::uint64_t>(std::max<std::int64_t>(status.dbsizeinuse(), 0))};
     member.version = parse_version(status.version());
+    member.storage_version = parse_version(status.storageversion());
     member.learner = status.islearner();
     for (const Alarm& alarm : alarms_from_wire(status)) {
         if (alarm.kind == AlarmKind::nospace) member.alarm_nospace = true;
@@ -251,6 +263,38 @@ MemberStatus Client::status(Span deadline) {
     return member;
 }
 
+// No call returns the compact revision. A watch from revision 1 would, but a member that was never
+// compacted would send its whole history. So this searches for the oldest revision that can be
+// read.
+Answer<StorageStatus> Client::storage(Revision known, Revision newest, Span deadline) {
+    const auto until = deadline_after(deadline);
+    const auto failed = [](Answer<pb::RangeResponse> answer) {
+        return then<StorageStatus>(std::move(answer), [](const auto&) { return StorageStatus{}; });
+    };
+    StorageStatus storage;
+    for (const char* key : keys_of_kube_apiserver) {
+        auto answer = count_locally(*wire_->link, key, {}, until);
+        const auto* found = std::get_if<pb::RangeResponse>(&answer);
+        if (found == nullptr) return failed(std::move(answer));
+        storage.has_kube_apiserver = storage.has_kube_apiserver || found->count() > 0;
+    }
+    std::int64_t low =
+        std::clamp<std::int64_t>(known.value, 1, std::max<std::int64_t>(1, newest.value));
+    std::int64_t high = newest.value;
+    for (std::int64_t at = low; low < high; at = low + (high - low) / 2) {
+        auto answer = count_locally(*wire_->link, std::string(1, '\0'), {at}, until);
+        const auto* refusal = std::get_if<Refused>(&answer);
+        if (std::holds_alternative<pb::RangeResponse>(answer))
+            high = at;
+        else if (refusal != nullptr && refusal->refusal == Refusal::compacted)
+            low = at + 1;
+        else
+            return failed(std::move(answer));
+    }
+    storage.compacted = Revision{low > 1 ? low : 0};
+    return storage;
+}
+
 Answer<Done> Client::read_as_new_client(Span deadline) {
     return done(linearizable_read(*wire_->link->another(), deadline_after(deadline)));
 }
@@ -331,6 +375,15 @@ Answer<Done> Client::commit_no_op(Span deadline) {
     pb::AlarmRequest request;
     request.set_action(pb::AlarmRequest::GET);
     return done(call(*wire_->link, methods::alarm, request, deadline_after(deadline)));
+}
+
+Answer<Done> Client::downgrade(DowngradeAction action, Version target, Span deadline) {
+    pb::DowngradeRequest request;
+    request.set_action(action == DowngradeAction::enable   ? pb::DowngradeRequest::ENABLE
+                       : action == DowngradeAction::cancel ? pb::DowngradeRequest::CANCEL
+                                                           : pb::DowngradeRequest::VALIDATE);
+    request.set_version(std::to_string(target.major) + "." + std::to_string(target.minor));
+    return done(call(*wire_->link, methods::downgrade, request, deadline_after(deadline)));
 }
 
 // For the revision of a compaction a member refuses, or answers with the hash that it made then, of

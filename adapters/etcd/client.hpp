@@ -65,6 +65,8 @@ struct StoredKey {
     Revision modified = {};
 };
 
+enum class DowngradeAction { validate, enable, cancel };
+
 class Client {
   public:
     // Refused: a malformed URL, https without `tls`, unreadable files. Does not connect yet.
@@ -81,6 +83,9 @@ class Client {
     // Never fails: `answers` and `serves` are false when that part was not answered in time. The
     // alarms are those of the whole cluster, as this member knows them.
     MemberStatus status(Span deadline);
+    // What this member's own keys show; the other fields are left empty. `known`: the compact
+    // revision of an earlier answer, with which three reads suffice. `newest`: its revision.
+    Answer<StorageStatus> storage(Revision known, Revision newest, Span deadline);
     // A linearizable read over a new connection, which is closed afterwards.
     Answer<Done> read_as_new_client(Span deadline);
 
@@ -106,6 +111,9 @@ class Client {
     Answer<Done> defragment(Span deadline);            // blocks the member completely
     // Commits an entry that changes nothing, also while an alarm is raised.
     Answer<Done> commit_no_op(Span deadline);
+    // From etcd 3.5. The only valid target is the minor release before the cluster version
+    // (docs/etcd-facts.md#downgrades).
+    Answer<Done> downgrade(DowngradeAction action, Version target, Span deadline);
 
     // HashKV: the hash of what the member holds at a revision; 0: now. The client port answers on
     // voters only. A revision that was compacted and is not the newest has no hash, or that of

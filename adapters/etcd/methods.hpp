@@ -48,7 +48,7 @@ inline constexpr Method<pb::HashKVRequest, pb::HashKVResponse> hash_kv{
     "/etcdserverpb.Maintenance/HashKV"};
 inline constexpr Method<pb::MoveLeaderRequest, pb::MoveLeaderResponse> move_leader{
     "/etcdserverpb.Maintenance/MoveLeader"};
-inline constexpr Method<pb::DowngradeRequest, pb::DowngradeResponse> validate_downgrade{
+inline constexpr Method<pb::DowngradeRequest, pb::DowngradeResponse> downgrade{
     "/etcdserverpb.Maintenance/Downgrade"};
 inline constexpr Method<pb::LeaseGrantRequest, pb::LeaseGrantResponse> lease_grant{
     "/etcdserverpb.Lease/LeaseGrant"};

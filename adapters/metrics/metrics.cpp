@@ -5,9 +5,12 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include <limits>
+
 #include "core/explain.hpp"
 #include "core/parked.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/space.hpp"
 
 namespace quorate::metrics {
 
@@ -47,6 +50,11 @@ struct Metrics::Families {
     prometheus::Gauge& peers_silent = gauge(
         "quorate_peers_silent_seconds",
         "time since the last report from another agent, if the cluster should have other replicas");
+    prometheus::Gauge& quota_used = gauge(
+        "quorate_quota_used_ratio", "share of the quota that live data and history take together");
+    prometheus::Gauge& full_in =
+        gauge("quorate_database_full_in_seconds",
+              "time until live data reaches the quota or fills the disk; +Inf: no such trend");
     prometheus::Gauge& event =
         gauge("quorate_event_seq", "sequence number of the last event in the journal");
     prometheus::Family<prometheus::Counter>& rules =
@@ -136,6 +144,12 @@ void Metrics::state_is(const State& state) {
     families_->stop_deferred.Set(facts.stop_is_deferred ? 1 : 0);
     families_->desired.Set(facts.desired ? facts.desired->replicas : 0);
     families_->event.Set(static_cast<double>(state.seq.value));
+    if (const ProbeFact* own = facts.probes.find(facts.settings.self); own && own->status.answers)
+        families_->quota_used.Set(static_cast<double>(own->status.db_size_in_use.value) /
+                                  static_cast<double>(quota_of(facts.settings).value));
+    const auto forecast = space_forecast(state);
+    families_->full_in.Set(forecast ? static_cast<double>(forecast->full_in.us) / 1e6
+                                    : std::numeric_limits<double>::infinity());
 }
 
 }  // namespace quorate::metrics

@@ -38,6 +38,7 @@ constexpr std::array kRows = {
     Row{ExitClass::disk_refused,         "cannot allocate memory"},
     Row{ExitClass::disk_refused,         "stale", "file handle"},          // NFS
     Row{ExitClass::address_in_use,       "bind: address already in use"},
+    Row{ExitClass::address_in_use,       "bind: cannot assign requested address"},
 
     Row{ExitClass::already_bootstrapped, "has already been bootstrapped"},
     Row{ExitClass::not_admitted,         "error validating peerURLs"},

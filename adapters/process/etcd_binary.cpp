@@ -88,11 +88,34 @@ std::optional<fs::path> in_path(const std::string& name) {
     return std::nullopt;
 }
 
+// tools/release and tools/image put them there.
+std::vector<EtcdBinary> bundled_etcds() {
+    std::vector<fs::path> paths{own_directory() / "etcd"};
+    for (const fs::path& folder : {own_directory(), own_directory().parent_path() / "lib/quorate"})
+        for (const std::string& name : names_in(folder).value_or(std::vector<std::string>()))
+            if (name.starts_with("etcd-")) paths.push_back(folder / name / "etcd");
+    std::vector<EtcdBinary> found;
+    for (const fs::path& path : paths)
+        if (auto etcd = find_etcd(path.string())) found.push_back(std::move(*etcd));
+    return found;
+}
+
 Result<EtcdBinary> find_etcd(const std::string& named) {
     std::error_code error;
     fs::path path;
+    if (const Version line = parse_version(named); minor_text(line) == named) {
+        std::string others;
+        for (const EtcdBinary& etcd : bundled_etcds()) {
+            if (minor_of(etcd.version) == line) return etcd;
+            others += ", " + minor_text(etcd.version);
+        }
+        return refused("did not come with this Quorate; specify the path of its binary" +
+                           (others.empty() ? "" : ", or one of" + others.substr(1)),
+                       "etcd " + named);
+    }
     if (named.empty()) {
-        path = in_path("etcd").value_or(own_directory() / "etcd");
+        path = own_directory() / "etcd";
+        if (!fs::is_regular_file(path, error)) path = in_path("etcd").value_or(path);
         if (!fs::is_regular_file(path, error))
             return refused(
                 "etcd was not found in PATH; install the etcd-server package, or specify a binary "

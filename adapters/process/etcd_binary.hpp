@@ -19,7 +19,11 @@ struct EtcdBinary {
 // The absolute path of a program in PATH, found as a shell finds it; nullopt: it is not in PATH.
 std::optional<std::filesystem::path> in_path(const std::string& name);
 
-// `named` is a path; empty: etcd from PATH, or else the one that came with this program.
+// The releases of etcd that came with this program, the default first.
+std::vector<EtcdBinary> bundled_etcds();
+
+// `named` is a path, or the minor release of a bundled etcd, such as "3.6". Empty: the default
+// of the bundled ones, or else etcd from PATH.
 Result<EtcdBinary> find_etcd(const std::string& named);
 
 // Lets this etcd parse and validate the user's extra arguments. It opens no port and no data.

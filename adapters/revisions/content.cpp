@@ -9,6 +9,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
+#include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::revisions {
@@ -47,17 +48,6 @@ class NewestRecords {
     std::vector<Record> all_;
 };
 
-constexpr std::string_view objects_prefix = "/registry/";
-
-// "pods" for /registry/pods/default/a, "widgets.example.com" for /registry/example.com/widgets/a.
-std::string kind_of(std::string_view key) {
-    key.remove_prefix(objects_prefix.size());
-    const std::string_view first = key.substr(0, key.find('/'));
-    if (first.find('.') == std::string_view::npos) return std::string(first);
-    key.remove_prefix(std::min(first.size() + 1, key.size()));
-    return std::string(key.substr(0, key.find('/'))) + "." + std::string(first);
-}
-
 // "/service/" for /service/a/leader.
 std::string prefix_of(std::string_view key, const std::map<std::string, Changes>& known) {
     constexpr std::size_t rows_max = 100;  // each key could have a prefix of its own
@@ -74,8 +64,9 @@ void list_key(KeyChanges& keys, std::string_view key, KeyChange::What what) {
 }
 
 void count_change(Comparison& comparison, std::string_view key, KeyChange::What what) {
-    const bool is_object = key.starts_with(objects_prefix);
-    Changes& of = comparison.by_kind[is_object ? kind_of(key) : prefix_of(key, comparison.by_kind)];
+    const bool is_object = key.starts_with(kube_objects_prefix);
+    Changes& of =
+        comparison.by_kind[is_object ? kube_resource_of(key) : prefix_of(key, comparison.by_kind)];
     ++(what == KeyChange::What::lost   ? of.lost
        : what == KeyChange::What::back ? of.back
                                        : of.older);
@@ -197,7 +188,7 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
         const NewestRecords::Record* successor = find(now, hash);
         if (successor != nullptr && successor->content == record->content) return;
         count_change(comparison, user_key(value), successor == nullptr ? back : older);
-        if (lease_of(value) == 0 || user_key(value).starts_with(objects_prefix)) return;
+        if (lease_of(value) == 0 || user_key(value).starts_with(kube_objects_prefix)) return;
         if (successor == nullptr)
             list_key(comparison.locks, user_key(value), back);
         else

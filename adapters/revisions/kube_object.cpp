@@ -1,5 +1,6 @@
 #include "adapters/revisions/kube_object.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "adapters/disk/proto_reader.hpp"
@@ -105,6 +106,14 @@ std::optional<KubeObject> from_json_text(std::string_view text) {
 }
 
 }  // namespace
+
+std::string kube_resource_of(std::string_view key) {
+    key.remove_prefix(kube_objects_prefix.size());
+    const std::string_view first = key.substr(0, key.find('/'));
+    if (first.find('.') == std::string_view::npos) return std::string(first);
+    key.remove_prefix(std::min(first.size() + 1, key.size()));
+    return std::string(key.substr(0, key.find('/'))) + "." + std::string(first);
+}
 
 std::optional<KubeObject> read_kube_object(std::string_view value) {
     if (value.starts_with(protobuf_magic))

@@ -3,11 +3,18 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "core/rules/backup/partial_restore.hpp"
 
 namespace quorate::revisions {
+
+inline constexpr std::string_view kube_objects_prefix = "/registry/";
+
+// "pods" for /registry/pods/default/a, "widgets.example.com" for /registry/example.com/widgets/a.
+// The key must begin with kube_objects_prefix.
+std::string kube_resource_of(std::string_view key);
 
 // nullopt: the value is no Kubernetes object, is malformed, or is opaque.
 std::optional<KubeObject> read_kube_object(std::string_view value);

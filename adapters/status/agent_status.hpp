@@ -13,6 +13,7 @@
 #include "adapters/status/operation_report.hpp"
 #include "core/findings.hpp"
 #include "core/parked.hpp"
+#include "core/rules/space.hpp"
 
 namespace quorate::agent {
 
@@ -87,6 +88,9 @@ struct AgentReport {
     std::string stop_waits_for = {};     // "replica 2 to serve"; empty: no stop is deferred
     std::string refusal = {};            // of the last request that this agent was given
     SetAsideReport set_aside = {};
+    Compactor compacted_by = Compactor::unknown;
+    std::optional<SpaceForecast> forecast = {};
+    std::uint32_t snapshot_count = 0;
 };
 
 struct MemberReport {
@@ -104,7 +108,9 @@ struct MemberReport {
     Term raft_term = {};
     LogIndex raft_index = {};  // 0: etcd does not answer
     Bytes db_size = {};
+    Bytes db_size_in_use = {};
     std::string etcd_version = {};
+    std::string storage_version = {};   // such as "3.6"; empty: before that release
     bool serves_without_agent = false;  // other agents can read through it
     std::optional<AgentReport> agent = {};
 };

@@ -32,7 +32,8 @@ BackupProgress parse_backup_progress(const std::string& text) {
             .drill_trouble = text_field(json, "/drill_trouble"),
             .catches_up_with = field(json, "/failures") == 0 ? text_field(json, "/trouble") : "",
             .warning = text_field(json, "/warning"),
-            .waiting = {static_cast<std::uint64_t>(number_field(json, "/waiting_bytes"))}};
+            .waiting = {static_cast<std::uint64_t>(number_field(json, "/waiting_bytes"))},
+            .written_revision = {number_field(json, "/written_revision")}};
 }
 
 BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,

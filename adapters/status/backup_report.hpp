@@ -26,7 +26,8 @@ struct BackupProgress {
     std::string drill_trouble = {};
     std::string catches_up_with = {};  // what delays it, while no attempt has failed
     std::string warning = {};
-    Bytes waiting = {};  // changes that are not in the store yet
+    Bytes waiting = {};              // changes that are not in the store yet
+    Revision written_revision = {};  // the changes up to it are in the store or in the spool
 };
 
 // Text that is not a report gives one without progress.

@@ -91,7 +91,10 @@ MemberReport member_report(const State& state, const StatusExtras& extras, Ordin
             .raft_term = answer.term,
             .raft_index = answer.index,
             .db_size = answer.db_size,
-            .etcd_version = answer.answers ? to_text(answer.version) : ""};
+            .db_size_in_use = answer.db_size_in_use,
+            .etcd_version = answer.answers ? to_text(answer.version) : "",
+            .storage_version =
+                answer.storage_version == Version{} ? "" : minor_text(answer.storage_version)};
 }
 
 std::optional<ParkedReport> parked_report(const State& state, const StatusExtras& extras) {
@@ -139,7 +142,10 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .sync_time = extras.sync_time,
         .stop_waits_for = deferred_stop_waits_for(facts),
         .refusal = state.request.refusal,
-        .set_aside = set_aside_report(extras.former_data)};
+        .set_aside = set_aside_report(extras.former_data),
+        .compacted_by = compactor_of(facts),
+        .snapshot_count = extras.snapshot_count};
+    if (report.quota != Bytes{}) report.forecast = space_forecast(state);
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;
     // A requested stop is no failure.

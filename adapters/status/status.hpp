@@ -31,6 +31,7 @@ struct StatusExtras {
     bool is_stuck = false;               // the agent; the state is that of its last step
     bool disk_stalls = false;            // a write to etcd's disk has not ended in time
     Bytes quota = {};                    // quota_in_force
+    std::uint32_t snapshot_count = 0;
     std::optional<std::uint32_t> size_reached = {};  // the desired size last reached in this epoch
 };
 

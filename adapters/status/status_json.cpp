@@ -165,6 +165,15 @@ struct JsonFields<ControlPlaneReport> {
 };
 
 template <>
+struct JsonFields<SpaceForecast> {
+    static void of(auto& field, auto& x) {
+        field("full_in_us", x.full_in);
+        field("bytes_per_day", x.per_day);
+        field("is_disk", x.is_disk);
+    }
+};
+
+template <>
 struct JsonFields<AgentReport> {
     static void of(auto& field, auto& x) {
         field("agent_pid", x.pid);
@@ -183,6 +192,9 @@ struct JsonFields<AgentReport> {
         field("sync_time_us", x.sync_time);
         field("stop_waits_for", x.stop_waits_for);
         field("refusal", x.refusal);
+        field("compacted_by", x.compacted_by);
+        field("forecast", x.forecast);
+        field("snapshot_count", x.snapshot_count);
         field("set_aside", x.set_aside);
     }
 };
@@ -204,7 +216,9 @@ struct JsonFields<MemberReport> {
         field("raft_term", x.raft_term);
         field("raft_index", x.raft_index);
         field("db_size_bytes", x.db_size);
+        field("db_size_in_use_bytes", x.db_size_in_use);
         field("etcd_version", x.etcd_version);
+        field("storage_version", x.storage_version);
     }
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/facts/sizes.hpp"
+
 namespace quorate {
 
 bool healthy(const MemberStatus& status) {
@@ -199,19 +201,39 @@ HashVerdict compared_with_leader(const ContentCompared& compared, Ordinal learne
     return verdict;
 }
 
+// The hashes include every revision that the leader had when the comparison began. That spares a
+// large database a second comparison, during which the leader would apply no write.
+// The probes may name no leader now, because it answered none while it hashed.
+bool covers_the_leader(const Facts& facts, Ordinal learner) {
+    if (time_for_data(facts) == Span{}) return false;
+    const auto leader = leader_of(facts);
+    return std::ranges::any_of(facts.content->hashes, [&](const auto& hash) {
+        return hash.first != learner && hash.first == leader.value_or(hash.first) &&
+               facts.content->revision >= hash.second.revision;
+    });
+}
+
+// Large members answer no probe while they hash. The promotion must wait for their next answers,
+// and another comparison would silence them again.
+Span comparison_lasts(const Facts& facts) {
+    const Policy& policy = facts.settings.policy;
+    return policy.probe_period +
+           std::min(Span{time_for_data(facts).us / 10}, policy.command_deadline);
+}
+
 }  // namespace
 
 HashVerdict learner_compared(const State& state) {
     const Facts& facts = state.facts;
     const ChangeState& change = state.change;
     if (!facts.content || facts.content_at < change.since) return HashVerdict::none;
-    // A comparison that is older than a probe is made again, because content may have changed
-    // since.
-    if (state.now > facts.content_at + facts.settings.policy.probe_period) return HashVerdict::none;
+    // An older comparison is made again, because content may have changed since.
+    if (state.now > facts.content_at + comparison_lasts(facts)) return HashVerdict::none;
     const HashVerdict verdict =
         compared_with_leader(*facts.content, change.ordinal, change.member_id);
     if (verdict != HashVerdict::equal) return verdict;
-    if (change.goal == Revision{}) return HashVerdict::none;
+    if (change.goal == Revision{})
+        return covers_the_leader(facts, change.ordinal) ? HashVerdict::equal : HashVerdict::none;
     const ContentHash& mine = *facts.content->hashes.find(change.ordinal);
     if (mine.revision >= change.goal) return HashVerdict::equal;
     const ProbeFact* probe = facts.probes.find(change.ordinal);

@@ -10,6 +10,7 @@
 #include "core/facts/generation.hpp"
 #include "core/facts/judging.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/sizes.hpp"
 
 namespace quorate {
 namespace {
@@ -35,6 +36,9 @@ void begin_life(State& state, const AgentStarted& started) {
     // The memory of other agents stays known, whichever of them runs now.
     fresh.facts.peers = std::move(state.facts.peers);
     fresh.facts.record_before = newest_record(state.facts);
+    fresh.facts.space.former_floors = std::move(state.facts.space.former_floors);
+    fresh.facts.space.defragments_at_start = state.restart.defragments && !started.running;
+    fresh.facts.space.was_defragmented = state.restart.defragments;
     fresh.facts.found_etcd = started.running;
     fresh.facts.etcd_running = started.running.has_value();
     fresh.facts.etcd_pid = started.running ? started.running->pid : 0;
@@ -75,9 +79,16 @@ void fold_probe(State& state, const ReplicaProbed& seen) {
     if (!is_healthy && (was_healthy || first || !was_asked)) probe.quiet_since = state.now;
     // A voter that has kept its vote while it was away needs time to serve again.
     if (probe.status.machine_is_away && !seen.status.machine_is_away) probe.quiet_since = state.now;
+    if (seen.ordinal == state.facts.settings.self) {
+        if (is_healthy) state.facts.repeated_exit = {};
+        note_sizes(state, probe, seen.status);
+    } else if (!seen.status.answers) {
+        note_defragmentation(state, seen.ordinal, probe.status);
+    }
     probe.status = seen.status;
     probe.at = state.now;
     note_commit(state.facts, seen.status);
+    note_largest_file(state.facts);
     note_service(state);
 }
 
@@ -210,6 +221,16 @@ void forget_examination(State& state) {
         state.in_flight.erase(id);
 }
 
+void note_repeated_exit(State& state, const ChildExit& exit) {
+    if (exit.exit_class != ExitClass::unknown) return;
+    if (state.facts.settings.policy.damaged_after == Span{}) return;
+    std::string text = exit.last_line;
+    std::erase_if(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+    RepeatedExit& repeated = state.facts.repeated_exit;
+    if (repeated.times == 0 || repeated.text != text) repeated = {std::move(text), 0, state.now};
+    ++repeated.times;
+}
+
 void fold_exit(State& state, const EtcdExited& seen) {
     Facts& facts = state.facts;
     facts.not_set_aside = {};
@@ -220,6 +241,8 @@ void fold_exit(State& state, const EtcdExited& seen) {
     facts.last_exit = seen.exit;
     facts.exited_at = state.now;
     ++facts.exits;
+    facts.space.wasteful_since.reset();
+    note_repeated_exit(state, seen.exit);
     forget_examination(state);
     // No other process answers on this replica's port, and the next probe may be some time away.
     if (ProbeFact* own = facts.probes.find(facts.settings.self); own && healthy(own->status)) {

@@ -31,10 +31,12 @@ bool same_voters(const std::optional<MemberList>& known, const MemberList& now) 
     return known && voters_of(*known) == voters_of(now);
 }
 
-// The command was issued before this agent slept. How old its result is cannot be known, and
+// The comparison was issued before this agent slept. How old its result is cannot be known, and
 // another agent may have compared since (S12).
 bool was_slept_through(const Facts& facts, const Command& command) {
-    return command.deadline - facts.settings.policy.command_deadline < facts.slept_at;
+    const auto* comparison = std::get_if<CompareContent>(&command.body);
+    const Span hashing = comparison != nullptr ? comparison->hashing : Span{};
+    return command.deadline - hashing - facts.settings.policy.command_deadline < facts.slept_at;
 }
 
 // The comparison is of the learner that is being added with its leader, not of the voters.
@@ -127,6 +129,9 @@ void note_outcome(State& state, const Command& command, bool done) {
         std::holds_alternative<RebuildEtcd>(command.body) ||
         std::holds_alternative<InstallData>(command.body))
         facts.disk.reset();
+    if (std::holds_alternative<StartEtcd>(command.body)) facts.space.defragments_at_start = false;
+    if (std::holds_alternative<SetAsideData>(command.body) && done && facts.repeated_exit.times > 0)
+        facts.repeated_exit.data_was_replaced = true;
     if (changes_members(command.body)) facts.list_current = false;
     if (std::holds_alternative<ListMembers>(command.body)) {
         facts.list_at = state.now;

@@ -1,8 +1,10 @@
 #include "core/facts/growth.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate {
+namespace {
 
 MemberStatus without_growth(MemberStatus status) {
     status.term = {};
@@ -11,7 +13,18 @@ MemberStatus without_growth(MemberStatus status) {
     status.revision = {};
     status.db_size = {};
     status.db_size_in_use = {};
+    status.storage.reset();
     return status;
+}
+
+}  // namespace
+
+bool is_news(const MemberStatus& posted, const MemberStatus& status, Bytes quota) {
+    if (without_growth(posted) != without_growth(status)) return true;
+    if (!status.storage) return false;
+    const auto [less, more] = std::minmax(posted.db_size_in_use, status.db_size_in_use);
+    return !posted.storage || posted.storage->compacted != status.storage->compacted ||
+           more.value - less.value > quota.value / 64;
 }
 
 // If a comparison finds the same doubt again, the agent reports it at once. Another agent may have

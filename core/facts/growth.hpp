@@ -11,8 +11,11 @@
 namespace quorate {
 
 // A rule may react at once to what is left.
-MemberStatus without_growth(MemberStatus status);
 std::optional<ContentFound> without_growth(std::optional<ContentFound> found);
 PeerReport without_growth(PeerReport report);
+
+// The answer is to be posted before the heartbeat. Of this agent's own member, that includes a
+// compaction and a change of its size by a sixty-fourth of the quota.
+bool is_news(const MemberStatus& posted, const MemberStatus& status, Bytes quota);
 
 }  // namespace quorate

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
@@ -97,8 +98,8 @@ bool was_silent_too_long(const View& view) {
     const Instant since =
         std::max({view.member.since, quiet, facts.started_at, facts.slept_at, serves_since(facts),
                   silence_is_excused_until(facts, view.member.ordinal)});
-    const Span limit = view.listed.learner ? facts.settings.policy.learner_stuck_after
-                                           : silence_limit(facts, view.member.ordinal);
+    const Span limit =
+        view.listed.learner ? learner_limit(facts) : silence_limit(facts, view.member.ordinal);
     return view.state.now >= since + limit;
 }
 

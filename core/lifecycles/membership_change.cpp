@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
@@ -186,7 +187,7 @@ bool learner_is_in_the_way(const State& state) {
     });
 }
 bool learner_is_to_go(const State& state) {
-    const Span limit = state.facts.settings.policy.learner_stuck_after;
+    const Span limit = learner_limit(state.facts);
     return volume_is_lost(state) || learner_is_in_the_way(state) ||
            state.now >= state.change.progress + limit;
 }
@@ -333,7 +334,7 @@ Span pause_between_comparisons(const State& state) {
                     Span{std::min(idle.us / 20, policy.probe_period.us / 2)});
 }
 void compare(const State& state, Turn<ChangeState>& turn) {
-    ask(state, turn, CompareContent{{via(state), state.change.ordinal}});
+    ask(state, turn, comparison_of(state.facts, {via(state), state.change.ordinal}));
     turn.next.retry_at = state.now + pause_between_comparisons(state);
     note_progress(state, turn.next);
     note_goal(state, turn.next);

@@ -11,6 +11,7 @@
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/space.hpp"
 
 namespace quorate {
 namespace {
@@ -58,6 +59,10 @@ void start_etcd(const State& state, Turn<ProcessState>& turn) {
     start.token = record.token;
     start.flags = all_peers_are_silent(facts) ? log_flags_for(facts.settings.etcd_version)
                                               : flags_for(facts.settings.etcd_version);
+    if (start_defragments(facts)) {
+        start.flags.push_back(defragmenting_flag_for(facts.settings.etcd_version));
+        turn.detail = "it defragments its database first";
+    }
     turn.next.retry_at = Instant{};
     turn.commands.emplace_back(start);
 }

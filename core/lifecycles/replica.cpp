@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/looking.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/volume_table.hpp"
 
@@ -178,6 +180,28 @@ bool etcd_refused_its_data(const State& state) {
 bool refused_data_may_be_moved(const State& state) {
     return etcd_refused_its_data(state) && others_serve(state);
 }
+// Another configuration or release than that of the members that serve could be the cause.
+bool runs_as_the_others(const Facts& facts) {
+    return running_rollout(facts) == nullptr &&
+           std::ranges::all_of(facts.probes, [&](const auto& probe) {
+               const MemberStatus& status = probe.second.status;
+               return !status.serves || status.version == facts.settings.etcd_version;
+           });
+}
+// A cause that hits all members alike leaves none that serves. One that is not in the data stays
+// when the data is replaced, so that is tried only once.
+bool etcd_keeps_exiting(const State& state) {
+    const Facts& facts = state.facts;
+    const RepeatedExit& exit = facts.repeated_exit;
+    if (exit.times < 3 || exit.data_was_replaced || !exited_etcd_is_at_rest(state)) return false;
+    return facts.last_exit && facts.last_exit->exit_class == ExitClass::unknown &&
+           facts.exited_at >= exit.since + facts.settings.policy.damaged_after && facts.reach &&
+           facts.reach->last != LogPosition{} && another_served(facts) &&
+           runs_as_the_others(facts) && !is_sole_member(facts) && !facts.stop_requested;
+}
+bool failing_data_may_be_moved(const State& state) {
+    return etcd_keeps_exiting(state) && others_serve(state);
+}
 bool record_is_to_be_put_back(const State& state) {
     return older_record_stays(state) && !in_flight<WriteRecord>(state) && retry_is_due(state);
 }
@@ -276,11 +300,18 @@ void note_exit(const State& state, ReplicaTurn& turn) {
     const bool removed = etcd_was_removed(state.facts) && !is_sole_member(state.facts);
     if (is_news && removed && !state.facts.stop_requested) turn.next.condemned = true;
 }
-void condemn(const State& state, ReplicaTurn& turn) {
-    turn.next.reason = turn.detail = condemned_by(state.facts.last_exit->exit_class);
+void condemn_as(const State& state, ReplicaTurn& turn, std::string name) {
+    turn.next.reason = turn.detail = std::move(name);
     turn.next.exits_seen = state.facts.exits;
     turn.next.condemned = true;
     ask(state, turn, SetAsideData{turn.next.reason});
+}
+void condemn(const State& state, ReplicaTurn& turn) {
+    condemn_as(state, turn, condemned_by(state.facts.last_exit->exit_class));
+}
+void condemn_by_exits(const State& state, ReplicaTurn& turn) {
+    condemn_as(state, turn, "etcd-keeps-exiting");
+    turn.detail = state.facts.last_exit->last_line.substr(0, limits::detail_max);
 }
 void set_aside(const View& view, ReplicaTurn& turn) {
     turn.next.reason = view.volume.reason;
@@ -403,6 +434,8 @@ constexpr Rule<ReplicaState, View> rules[] = {
 
     {R11,  serving,            refused_data_may_be_moved,     condemn,             setting_aside,      "etcd rejects its own data; sets the data aside"},
     {wait, serving,            etcd_refused_its_data},
+    {J06,  serving,            failing_data_may_be_moved,     condemn_by_exits,    setting_aside,      "etcd exits in the same way at every start while the other members serve, so its data is damaged; sets the data aside"},
+    {wait, serving,            etcd_keeps_exiting},
     {R10,  serving,            exited_etcd_is_at_rest,        note_exit,           examining,          "etcd exited; examines the volume before the next start"},
     {R27,  serving,            record_is_to_be_put_back,      put_record_back,     serving,            "the cluster record was lost or rolled back; restores the newest version that this agent has"},
     {R48,  serving,            unwanted_etcd_is_at_rest,      note_exit,           examining,          "etcd should no longer run; examines the volume"},

@@ -11,6 +11,7 @@
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/space.hpp"
 
 namespace quorate {
 namespace {
@@ -36,7 +37,8 @@ bool adoption_is_pending(const State& state) {
 }
 bool agent_is_stopping(const State& state) { return state.facts.stop_requested; }
 bool stop_is_unwanted(const State& state) {
-    return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state));
+    return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state) ||
+                                         defragmentation_is_due(state));
 }
 bool own_learner_answers(const State& state) {
     const ProbeFact* own = state.facts.probes.find(state.facts.settings.self);
@@ -177,6 +179,9 @@ bool turn_is_too_new(const State& state) {
     return state.now < facts.operations.turn_seen_at + facts.settings.policy.probe_period;
 }
 bool stop_is_wanted(const State& state) { return !stop_is_unwanted(state); }
+bool stop_only_defragments(const State& state) {
+    return !stop_is_deferred(state) && !generation_is_unwanted(state);
+}
 
 using RestartTurn = Turn<RestartState>;
 
@@ -186,6 +191,7 @@ void write(const State& state, Turn<RestartState>& turn, ClusterRecord record) {
 }
 void note_time(const State& state, RestartTurn& turn) { turn.next.since = state.now; }
 void go_on(const State&, RestartTurn&) {}
+void plan_defragmentation(const State&, RestartTurn& turn) { turn.next.defragments = true; }
 void take_turn(const State& state, RestartTurn& turn) {
     ClusterRecord record = *state.facts.record;
     record.turn = state.facts.settings.self;
@@ -220,6 +226,8 @@ constexpr Rule<RestartState> rules[] = {
            "the new configuration does not work here yet; takes the turn, which limits its trial"},
     {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
            "the replica with the turn did not come back; frees the turn"},
+    {Y19,  idle,     defragmentation_is_due,     note_time, waiting,
+           "much of this member's database file is unused; waits for its turn to defragment it"},
 
     {Y05,  waiting,  stop_is_unwanted,           go_on,     idle,
            "the planned restart is no longer needed"},
@@ -248,6 +256,8 @@ constexpr Rule<RestartState> rules[] = {
     {Y16,  checking, stop_is_unsafe,             go_on,     waiting,
            "the quorum can no longer spare this member"},
     {wait, checking, turn_is_too_new},
+    {Y20,  checking, stop_only_defragments,      plan_defragmentation, ending,
+           "the quorum can spare this member; the agent stops, and etcd defragments before it serves again"},
     {Y17,  checking, stop_is_wanted,             go_on,     ending,
            "this replica has the turn, and the quorum can spare it; the agent stops"},
 };

@@ -39,6 +39,16 @@ bool space_runs_out(const State& state) { return space_is_short(state.facts); }
 bool alarm_is_gone(const State& state) { return !space_is_short(state.facts); }
 bool lease_is_gone(const State& state) { return state.lease.phase != LeasePhase::holding; }
 
+// An answer from before the last attempt says nothing of its effect. If it failed, there may be no
+// newer answer for long.
+bool history_threatens(const State& state) {
+    const Facts& facts = state.facts;
+    if (!revision_to_compact(facts) || leader_of(facts) != facts.settings.self) return false;
+    if (in_flight<Compact>(state) || content_is_doubted(facts)) return false;
+    return facts.probes.find(facts.settings.self)->at > state.space.since ||
+           state.now >= state.space.retry_at;
+}
+
 // A member does not answer while it is defragmented. So no member is defragmented while another is
 // away or a learner is being added.
 bool all_members_serve(const State& state) {
@@ -114,6 +124,15 @@ void compact(const State& state, Turn<SpaceState>& turn) {
     turn.next.compacting_at = at;
     ask(state, turn, Compact{via(state), at, state.lease.fence});
 }
+std::string in_mib(Bytes bytes) { return std::to_string(bytes.value >> 20) + " MiB"; }
+void compact_oldest(const State& state, Turn<SpaceState>& turn) {
+    const Facts& facts = state.facts;
+    go_on(state, turn);
+    turn.next.retry_at = state.now + facts.settings.policy.command_deadline;
+    turn.detail = in_mib(facts.probes.find(facts.settings.self)->status.db_size_in_use) + " of " +
+                  in_mib(quota_of(facts.settings)) + " are in use";
+    turn.commands.emplace_back(Compact{facts.settings.self, *revision_to_compact(facts), Fence{}});
+}
 void count_compaction(const State& state, Turn<SpaceState>& turn) {
     go_on(state, turn);
     ++turn.next.compactions;
@@ -126,7 +145,6 @@ void defragment(const State& state, Turn<SpaceState>& turn) {
 void disarm(const State& state, Turn<SpaceState>& turn) {
     ask(state, turn, DisarmNospace{via(state), state.lease.fence});
 }
-std::string in_mib(Bytes bytes) { return std::to_string(bytes.value >> 20) + " MiB"; }
 void park(const State& state, Turn<SpaceState>& turn) {
     Bytes largest;
     for (const auto& [ordinal, probe] : state.facts.probes)
@@ -150,6 +168,7 @@ using enum RuleId;
 constexpr Rule<SpaceState> rules[] = {
     // id  while          when                          do                then           because
     {B01,  enough,        space_runs_out,               begin,            wanting,       "etcd refuses writes because it is out of space"},
+    {B20,  enough,        history_threatens,            compact_oldest,   enough,        "the database nears its quota, and no client compacts; compacts the oldest history"},
     {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
     {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts the history; the first pass keeps the newest revisions"},
     {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm has cleared"},

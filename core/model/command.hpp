@@ -138,6 +138,7 @@ struct MoveLeader {
 // reached. A learner is asked on its peer port (docs/etcd-facts.md#learners).
 struct CompareContent {
     std::vector<Ordinal> replicas;
+    Span hashing = {};  // what large databases add to `command_deadline`
     bool operator==(const CompareContent&) const = default;
 };
 struct DisarmCorrupt {
@@ -148,7 +149,7 @@ struct DisarmCorrupt {
 };
 
 // Deletes the revisions before `at`. Ends when their pages are free. At revision 0 it commits an
-// entry that changes nothing.
+// entry that changes nothing. With fence 0 it needs no lease.
 struct Compact {
     Ordinal via;
     Revision at;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,16 @@ struct MemberList {
     std::vector<ListedMember> members;  // sorted by id
     Term term = {};  // raft's at the time of the answer; 0: unknown, as in any local list
     bool operator==(const MemberList&) const = default;
+};
+
+// What only a member's own agent finds out about its database.
+struct StorageStatus {
+    Revision compacted;               // the history begins here; 0: it was never compacted
+    bool has_kube_apiserver = false;  // the keys are those of a Kubernetes control plane
+    // The continuous backup has read the changes up to here; 0: unknown. Absent: it is off.
+    std::optional<Revision> backed_up = {};
+    std::optional<Bytes> disk_free = {};  // absent: not measured yet
+    bool operator==(const StorageStatus&) const = default;
 };
 
 // The result of one probe of a replica's client port.
@@ -54,6 +65,8 @@ struct MemberStatus {
     // The replica is a server, and all of it is off or out of reach. Unlike a pod it is not made
     // anew, but may return with its data.
     bool machine_is_away = false;
+    std::optional<StorageStatus> storage = {};  // only of this agent's member, while it serves
+    Version storage_version = {};  // the minor release that can read its data; 0: before 3.6
     bool operator==(const MemberStatus&) const = default;
 };
 

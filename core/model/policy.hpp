@@ -35,6 +35,16 @@ struct Policy {
     // (at most 1 s), and the answer to that one (1 s).
     Span peers_wait = seconds(3);
     bool record_copies = true;  // each start of etcd leaves a copy of the record on its volume
+    // For how long etcd must fail to start in the same way before its data counts as damaged;
+    // 0: never.
+    Span damaged_after = seconds(10);
+    bool compacts = true;  // the history, when it threatens the quota and no client compacts it
+    // For how long much of a database file must be unused before it is defragmented; 0: never.
+    // Longer than the period of kube-apiserver's compaction, after which free pages are used again.
+    Span defragment_after = minutes(15);
+    // What a member is given a second for when it sends, copies or reads its whole database. Limits
+    // of time grow by that (core/facts/sizes.hpp); 0: they do not.
+    Bytes slowest_rate = {20 << 20};
     bool operator==(const Policy&) const = default;
 };
 
@@ -61,6 +71,7 @@ struct Settings {
     std::string generation_failure = {};
     // Not empty: a new cluster is never founded empty. It begins with a restore of this title.
     std::string begins_with = {};
+    bool etcd_compacts = false;  // it runs with --auto-compaction-retention
     bool operator==(const Settings&) const = default;
 
     // Ordinals from this number on have no address, and can be neither probed nor added.

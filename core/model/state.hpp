@@ -85,6 +85,38 @@ struct NotSetAside {
     bool operator==(const NotSetAside&) const = default;
 };
 
+// Exits of etcd for a cause that has no class, all alike, since it last served.
+struct RepeatedExit {
+    std::string text;  // the last line, without the digits of times and addresses
+    std::uint32_t times = 0;
+    Instant since;
+    bool data_was_replaced = false;  // meanwhile, so the data is not the cause
+    bool operator==(const RepeatedExit&) const = default;
+};
+
+// The least that the database has used since a compaction: live data, and the history that is kept.
+struct SizeFloor {
+    Instant compacted_at;
+    Bytes in_use;
+    bool operator==(const SizeFloor&) const = default;
+};
+
+// How the database of this replica's member develops.
+struct SpaceFacts {
+    std::optional<Revision> compacted;     // as it was last seen
+    Bytes growth;                          // of the pages in use, lately, in one probe period
+    std::optional<SizeFloor> floor;        // absent: no compaction was seen
+    std::vector<SizeFloor> former_floors;  // a few, far apart, the oldest first; kept over lives
+    std::optional<Instant> wasteful_since;
+    bool defragments_at_start = false;  // the former life of this agent stopped etcd for that
+    bool was_defragmented = false;      // or was meant to be, and has been wasteful ever since
+    // The last other replica that seemed to stop for that, and when it should be done.
+    Ordinal defragmenting;
+    Instant defragmenting_until;
+    Bytes largest_file;  // of the members that answered last
+    bool operator==(const SpaceFacts&) const = default;
+};
+
 // What this agent knows of operations beyond the record, in this life.
 struct OperationFacts {
     std::optional<Operation> request;  // the last one that this agent was given
@@ -168,6 +200,8 @@ struct Facts {
     bool stop_is_deferred = false;  // StopRequested::may_wait, until `stop_requested` holds
     std::string health_problem;
     std::optional<RunningEtcd> found_etcd;  // AgentStarted::running, until that etcd has ended
+    RepeatedExit repeated_exit;
+    SpaceFacts space;
     bool operator==(const Facts&) const = default;
 };
 
@@ -293,7 +327,7 @@ struct AlarmState {
     bool operator==(const AlarmState&) const = default;
 };
 
-// The NOSPACE alarm.
+// The NOSPACE alarm, and the compactions that prevent it.
 enum class SpacePhase : std::uint8_t {
     enough,
     wanting,  // an alarm stands; the agent with authority compacts
@@ -358,7 +392,7 @@ struct RolloutState {
     bool operator==(const RolloutState&) const = default;
 };
 
-// A planned stop of this replica: for a rollout, or because its pod is replaced.
+// A planned stop of this replica: for a rollout, to defragment, or because its pod is replaced.
 enum class RestartPhase : std::uint8_t {
     idle,
     waiting,   // for the turn, and for a quorum that can spare this member
@@ -369,6 +403,7 @@ struct RestartState {
     RestartPhase phase = RestartPhase::idle;
     Instant since;  // when the stop was first wanted
     Instant retry_at;
+    bool defragments = false;  // while ending: that is the purpose of the restart
     bool operator==(const RestartState&) const = default;
 };
 

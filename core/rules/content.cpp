@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate {
@@ -32,7 +33,7 @@ bool content_is_to_compare(const State& state) {
         std::count_if(facts.probes.begin(), facts.probes.end(),
                       [](const auto& probe) { return probe.second.status.serves; });
     if (serving < 2) return false;  // no other member to differ from
-    return state.now >= facts.judged.at + policy.stability_window;
+    return state.now >= facts.judged.at + policy.stability_window + time_for_data(facts);
 }
 
 bool judged_since_alarm(const State& state) { return state.facts.judged.at > state.alarm.since; }

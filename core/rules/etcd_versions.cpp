@@ -81,6 +81,12 @@ std::vector<std::string> flags_for(Version version) {
     return flags;
 }
 
+std::string defragmenting_flag_for(Version version) {
+    if (version < Version{3, 5, 0}) return {};
+    return std::string(version < Version{3, 6, 0} ? "--experimental-" : "--") +
+           "bootstrap-defrag-threshold-megabytes=1";
+}
+
 bool may_add_member(Version version, std::size_t voters, std::size_t connected) {
     if (voters == 1) return true;
     if (has(version, adds_beside_a_dead_voter)) return connected >= quorum(voters + 1);

@@ -42,6 +42,10 @@ std::vector<std::string> flags_for(Version version);
 // Without that check, for a member that has no running peer to compare with.
 std::vector<std::string> log_flags_for(Version version);
 
+// With this flag etcd defragments its database before it serves (docs/etcd-facts.md#full-database).
+// Empty: this release cannot.
+std::string defragmenting_flag_for(Version version);
+
 // Whether the member that is asked accepts a new member while it is connected to `connected` of
 // `voters` voters, itself included. etcd v3.5.29 isConnectedFullySince; v3.5.30, v3.6.11
 // isConnectedToQuorumAfterAddingNewMemberSince.

@@ -4,6 +4,7 @@
 
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/identity.hpp"
 #include "core/rules/quorum.hpp"
@@ -45,7 +46,7 @@ bool is_stuck(const State& state, const ListedMember& member) {
     if (!member.learner || change.member_id != member.id) return false;
     if (change.phase != ChangePhase::catching_up && change.phase != ChangePhase::promoting)
         return false;
-    return state.now >= change.progress + state.facts.settings.policy.learner_stuck_after;
+    return state.now >= change.progress + learner_limit(state.facts);
 }
 
 // The member's own agent has written that the volume no longer holds its data.
@@ -274,7 +275,7 @@ Span silence_limit(const Facts& facts, Ordinal ordinal) {
     const Policy& policy = facts.settings.policy;
     const bool surplus = facts.desired && ordinal != no_replica && facts.desired->removes(ordinal);
     return surplus ? std::min(policy.stability_window, policy.unresponsive_after)
-                   : policy.unresponsive_after;
+                   : policy.unresponsive_after + time_for_data(facts);
 }
 
 bool quorum_is_lost(const State& state) {

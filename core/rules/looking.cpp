@@ -4,6 +4,7 @@
 
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/rules/backoff.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
@@ -37,6 +38,20 @@ std::vector<Ordinal> voters_to_compare(const State& state) {
     return ordinals;
 }
 
+// Members come to differ when they start on damaged or older data. A member that has lost a write,
+// or applied one twice, has another revision than the others at the same index.
+bool may_differ_by_now(const Facts& facts) {
+    const MemberStatus& own = facts.probes.find(facts.settings.self)->status;
+    return std::ranges::any_of(facts.probes, [&](const auto& entry) {
+        const ProbeFact& probe = entry.second;
+        const MemberStatus& status = probe.status;
+        if (!status.serves) return false;
+        return std::ranges::count(facts.compared, status.member_id) == 0 ||
+               probe.quiet_since > facts.hashes_at ||
+               (status.applied == own.applied && status.revision != own.revision);
+    });
+}
+
 bool wants_hashes(const State& state) {
     const Facts& facts = state.facts;
     if (in_flight<CompareContent>(state)) return false;
@@ -49,7 +64,10 @@ bool wants_hashes(const State& state) {
     if (leader_of(facts) != facts.settings.self) return false;
     // A learner that is slow to catch up, a change that is refused again and again, or a stop that
     // waits for the quorum must not delay the comparison of the voters for long (L4, S14).
-    const bool overdue = state.now >= facts.hashes_at + policy.hash_check_period * 2;
+    const Span period = may_differ_by_now(facts)
+                            ? policy.hash_check_period
+                            : comparison_period(policy, facts.space.largest_file);
+    const bool overdue = state.now >= facts.hashes_at + period * 2;
     if (facts.stop_requested && !overdue) return false;
     if (!idle && state.change.phase != ChangePhase::catching_up && !overdue) return false;
     if (doubt_is_work(state)) {
@@ -57,9 +75,9 @@ bool wants_hashes(const State& state) {
         // may change the result.
         if (facts.judged.at <= state.alarm.since && facts.hashes_at <= state.alarm.since)
             return true;
-        return state.now >= facts.hashes_at + policy.stability_window;
+        return state.now >= facts.hashes_at + policy.stability_window + time_for_data(facts);
     }
-    return state.now >= facts.hashes_at + policy.hash_check_period;
+    return state.now >= facts.hashes_at + period;
 }
 
 // Members can commit while no agent sees one of them serve. A log that was read before that would
@@ -149,7 +167,7 @@ std::vector<Look> wanted_looks(const State& state) {
     if (wants_list(state)) looks.push_back({RuleId::E01, ListMembers{*best_via(facts)}});
     if (wants_hashes(state)) {
         const auto replicas = voters_to_compare(state);
-        if (replicas.size() >= 2) looks.push_back({RuleId::E02, CompareContent{replicas}});
+        if (replicas.size() >= 2) looks.push_back({RuleId::E02, comparison_of(facts, replicas)});
     }
     if (wants_position(state) || examines_again(state))
         looks.push_back({RuleId::E03, ExamineDisk{}});

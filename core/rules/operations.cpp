@@ -8,6 +8,7 @@
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/generation.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -221,10 +222,13 @@ bool turn_has_expired(const State& state) {
     const Facts& facts = state.facts;
     const Policy& policy = facts.settings.policy;
     const Instant since = std::max(facts.operations.turn_seen_at, facts.slept_at);
-    return facts.record->turn && state.now >= since + policy.stop_grace + policy.unresponsive_after;
+    const Span limit = policy.stop_grace + policy.unresponsive_after + time_for_data(facts);
+    return facts.record->turn && state.now >= since + limit;
 }
 
-Instant silence_is_excused_until(const Facts& facts, Ordinal replica) {
+namespace {
+
+Instant rollout_excuses_until(const Facts& facts, Ordinal replica) {
     if (!facts.record || !facts.record->operation || !facts.desired) return {};
     const Operation& operation = *facts.record->operation;
     const auto* rollout = std::get_if<Rollout>(&operation.what);
@@ -233,6 +237,14 @@ Instant silence_is_excused_until(const Facts& facts, Ordinal replica) {
     if (is_withdrawn(operation)) return facts.operations.stage_seen_at;
     if (has_ended(operation) || facts.record->turn != replica) return {};
     return facts.operations.turn_seen_at + facts.settings.policy.stop_grace * 2;
+}
+
+}  // namespace
+
+Instant silence_is_excused_until(const Facts& facts, Ordinal replica) {
+    const SpaceFacts& space = facts.space;
+    return std::max(rollout_excuses_until(facts, replica),
+                    space.defragmenting == replica ? space.defragmenting_until : Instant{});
 }
 
 bool may_write_record(const State& state, Instant retry_at) {

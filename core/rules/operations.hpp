@@ -57,6 +57,7 @@ MemberId successor_of_own_member(const Facts& facts);
 bool turn_has_expired(const State& state);
 // Until then a rollout explains the silence of this replica: it tries a new generation, or must go
 // back to its former one. So a bad generation is reverted before it costs the replica its member.
+// A defragmentation explains it too.
 Instant silence_is_excused_until(const Facts& facts, Ordinal replica);
 
 // How long a seed may take to prepare its data: an hour by default.

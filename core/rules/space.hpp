@@ -1,6 +1,9 @@
 // How full the members' databases are and what may be done (S13, docs/etcd-facts.md#full-database).
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include "core/model/state.hpp"
 
 namespace quorate {
@@ -15,5 +18,35 @@ bool pages_have_room(const Facts& facts);
 
 // There is too little space, and this agent can make room: it runs beside the leader, or has begun.
 bool space_is_work(const State& state);
+
+// What keeps the history of this replica's member from filling the quota.
+enum class Compactor : std::uint8_t { unknown, kube_apiserver, etcd, quorate, none };
+Compactor compactor_of(const Facts& facts);
+
+// The revision up to which the history is to be compacted now; nullopt: it is left as it is.
+//
+// Compaction begins at 60 % of the quota, counting the writes of the next two probe periods. It
+// drops the oldest quarter of the revisions then, more as the database gets fuller, and all at
+// 90 %. Where live data keeps the size high, a quarter of the remaining room is used up between two
+// compactions. Below 85 % it drops no change that the continuous backup has yet to read.
+std::optional<Revision> revision_to_compact(const Facts& facts);
+
+// This replica's member has been wasteful for `defragment_after`, and a restart that defragments it
+// needs nothing that is missing: three voters, room on the disk, and a cluster with no other work.
+// Whether the quorum can spare the member is left to core/lifecycles/restart.cpp.
+bool defragmentation_is_due(const State& state);
+
+// The start of etcd that is issued now is the one for which the member was stopped.
+bool start_defragments(const Facts& facts);
+
+// When live data, at its slowest recent growth, leaves no room.
+struct SpaceForecast {
+    Span full_in;
+    Bytes per_day;
+    bool is_disk = false;  // the disk fills before the quota is reached
+    bool operator==(const SpaceForecast&) const = default;
+};
+// nullopt: live data does not grow, or too few compactions were seen to tell it from history.
+std::optional<SpaceForecast> space_forecast(const State& state);
 
 }  // namespace quorate

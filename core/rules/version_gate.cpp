@@ -1,6 +1,7 @@
 #include "core/rules/version_gate.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/facts/evidence.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -54,10 +55,8 @@ Gate unsafe_release(const VersionCase& input) {
 std::string way_back(Version data) {
     const std::string stay = "run etcd " + minor_text(data) + " again";
     if (data < Version{3, 6, 0}) return stay + "; etcd cannot be downgraded from that release";
-    const std::string before = minor_text({data.major, data.minor - 1, 0});
-    return stay + "; to downgrade, use etcdctl downgrade enable " + before +
-           " while all members are serving, and switch to " + before +
-           " once every member logs that the server is ready to downgrade";
+    return stay + "; to go back, run quorate upgrade --etcd " +
+           minor_text({data.major, data.minor - 1, 0}) + " while all members are serving";
 }
 
 Gate newer_data(const VersionCase& input) {
@@ -166,8 +165,8 @@ Gate replays_v2(const VersionCase& input) {
     return VersionGate{RuleId::U09,
                        "this member's log still has entries written by 3.5 or older, and " +
                            minor_text(input.binary) + " cannot replay them",
-                       "run 3.6.x until every member has written a raft snapshot, which takes "
-                       "snapshot_count (10000) entries; lower that setting to speed it up"};
+                       "run 3.6.x again, then quorate upgrade --etcd 3.7, which makes every member "
+                       "write a raft snapshot first"};
 }
 
 // The release that the replica runs now, else the one that it last served with.
@@ -187,6 +186,23 @@ Version agreed_on(const VersionCase& input) {
     return minor_of(std::max(input.last, others));
 }
 
+UpgradePath no_path(std::string why) { return {{}, false, std::move(why)}; }
+
+// etcd's procedure for a downgrade begins with 3.6 (docs/etcd-facts.md#downgrades).
+UpgradePath path_back(Version oldest, Version newest, Version target) {
+    const std::string runs = "the cluster runs " + etcd(newest);
+    // The cluster version stays behind while one member does.
+    if (minor_of(oldest) == minor_of(target) && minor_after(target) == minor_of(newest))
+        return {{target}};
+    if (target < Version{3, 5, 0})
+        return no_path(runs + ", which cannot go back to " + minor_text(target) +
+                       "; restore a backup from before the upgrade into a new cluster");
+    if (minor_after(target) < minor_of(newest))
+        return no_path(runs + ", and goes back by one minor release at a time; go to " +
+                       minor_text({newest.major, newest.minor - 1, 0}) + " first");
+    return {{target}, true};
+}
+
 }  // namespace
 
 std::optional<VersionGate> version_gate(const VersionCase& input) {
@@ -195,6 +211,34 @@ std::optional<VersionGate> version_gate(const VersionCase& input) {
           below_floor, bad_first_release, stores_differ, replays_v2})
         if (Gate closed = gate(input)) return closed;
     return std::nullopt;
+}
+
+UpgradePath upgrade_path(const std::vector<Version>& running, Version target,
+                         const std::vector<Version>& available) {
+    const auto [oldest, newest] = std::ranges::minmax(running);
+    if (minor_of(target) < minor_of(newest)) return path_back(oldest, newest, target);
+    const UpgradeFloor last = upgrade_floor(target);
+    if (minor_of(oldest) < minor_of(target) && target < last.first)
+        return no_path(etcd(target) + " may fail on data that " + minor_text(last.floor) +
+                       " wrote; use " + to_text(last.first) + " or later");
+    if (oldest.major != target.major)
+        return no_path("no way from " + etcd(oldest) + " to " + to_text(target) + " is known");
+    UpgradePath path;
+    for (Version line = minor_of(oldest); line < minor_of(target); line = minor_after(line)) {
+        const Version least = std::max(upgrade_floor(minor_after(line)).floor, line);
+        if (oldest >= least) continue;
+        Version best;
+        for (const Version release : available)
+            if (minor_of(release) == line && version_refusal(release).empty())
+                best = std::max(best, release);
+        if (best < least)
+            return no_path("the way from " + to_text(oldest) + " to " + to_text(target) +
+                           " leads through etcd " + way_through(line) +
+                           ", which is not here; name its binary with --through PATH");
+        path.steps.push_back(best);
+    }
+    path.steps.push_back(target);
+    return path;
 }
 
 VersionCase version_case(const Facts& facts) {

@@ -51,6 +51,17 @@ VersionCase version_case(const Facts& facts);
 // Empty when both stores name the same members; else the first differences, with ids.
 std::string difference_of(const MembershipStores& stores);
 
+// The rolling restarts that lead to a release, one for each step, such that the gate stays open.
+struct UpgradePath {
+    std::vector<Version> steps;  // the last is the target; empty: there is no way
+    bool goes_back = false;      // etcd must enable a downgrade before the only step
+    std::string refusal = {};    // why there is no way, and what to do
+};
+// `running`: the releases of the members; not empty. `available`: those that may be used on the
+// way.
+UpgradePath upgrade_path(const std::vector<Version>& running, Version target,
+                         const std::vector<Version>& available);
+
 // The reason of such a rule; "" for any other.
 const char* because_of_gate(RuleId rule);
 

@@ -60,4 +60,19 @@ std::optional<Instant> next_wake(const State& state) {
     return earliest;
 }
 
+Span time_allowed(const CommandBody& body, const Settings& settings) {
+    const Policy& policy = settings.policy;
+    const auto scale = static_cast<std::int64_t>(
+        std::clamp<std::uint64_t>(settings.quota.value / default_quota.value, 1, 64));
+    if (const auto* comparison = std::get_if<CompareContent>(&body))
+        return policy.command_deadline + comparison->hashing;
+    if (std::holds_alternative<PrepareData>(body)) return preparation_limit(policy);
+    if (std::holds_alternative<RebuildEtcd>(body) || std::holds_alternative<InstallData>(body) ||
+        std::holds_alternative<Compact>(body) || std::holds_alternative<Defragment>(body))
+        return policy.command_deadline * 30 * scale;
+    if (std::holds_alternative<StopEtcd>(body)) return policy.stop_grace * 2;
+    if (std::holds_alternative<ExamineDisk>(body)) return policy.command_deadline * 6 * scale;
+    return policy.command_deadline;
+}
+
 }  // namespace quorate

@@ -1,4 +1,4 @@
-// When an agent wakes up although no event arrives.
+// When an agent wakes up although no event arrives, and how long it waits for a command.
 #pragma once
 
 #include <optional>
@@ -11,5 +11,9 @@ namespace quorate {
 // is none. It takes into account the conditions that were evaluated since
 // `state.now.forget_next()`.
 std::optional<Instant> next_wake(const State& state);
+
+// From the decision for this command to its deadline. Work on a whole database gets more time in
+// proportion to a quota above etcd's default.
+Span time_allowed(const CommandBody& body, const Settings& settings);
 
 }  // namespace quorate

@@ -133,10 +133,17 @@ void describe(Fields<T>&) {}
 
 void describe(Fields<AgentStarted>& fields) { fields.random(&AgentStarted::entropy); }
 void describe(Fields<CommandEnded>& fields) { fields.from(2, &CommandEnded::outcome); }
+void describe(Fields<MemberStatus>& fields) {
+    fields.absent_when_fresh(&MemberStatus::storage_version);
+}
 void describe(Fields<Policy>& fields) {
     fields.once_born(&Policy::high_water_period, 60'000'000)
         .once_born(&Policy::peers_wait, 0)
-        .once_born(&Policy::record_copies, 0);
+        .once_born(&Policy::record_copies, 0)
+        .once_born(&Policy::damaged_after, 0)
+        .once_born(&Policy::compacts, 0)
+        .once_born(&Policy::defragment_after, 0)
+        .once_born(&Policy::slowest_rate, 0);
 }
 void describe(Fields<JournalEntry>& fields) { fields.random(&JournalEntry::digest); }
 void describe(Fields<consensus::ChangeRequest>& fields) {
@@ -172,6 +179,8 @@ void describe(Fields<Facts>& fields) {
     fields.random(&Facts::entropy)
         .absent_when_fresh(&Facts::judged)
         .absent_when_fresh(&Facts::operations)
+        .absent_when_fresh(&Facts::repeated_exit)
+        .absent_when_fresh(&Facts::space)
         .from(40, &Facts::learners_differed)
         .from(37, &Facts::peers)
         .from(42, &Facts::rebuild_seen_at)

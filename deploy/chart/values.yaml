@@ -155,7 +155,7 @@ quorate:
   gatewayClients: []
 
   settings: {}  # such as {unresponsive_after: 2m}; see docs/reference/settings.md
-  etcd: ""  # path of another etcd binary in the container
+  etcd: ""  # another etcd: a release in the image, such as "3.7", or the path of a binary
 
   # A program, such as kube-apiserver, that starts in a second container once etcd is ready. It must be in the image.
   controlPlane:

@@ -152,6 +152,10 @@ constexpr FaultKind kinds[] = {
     {replace_pod,    "replace pod",   host,    operator_step, Shape::replica,        at_once, 0, 0,       ""},
     // Only the agent's process ends. "kill agent" and "crash" end its container, and so its etcd.
     {crash_agent,    "crash agent",   process, transient,     Shape::replica,        at_once, 0, 0,       ""},
+    // Damage that no examination finds, and for which etcd has no known message.
+    {flip_db,        "flip db",       disk,    data_loss,     Shape::replica,        at_once, 0, 0,       "S4 L1"},
+    // A client that never compacts overwrites so many MiB each second.
+    {churn,          "churn",         etcd,    transient,     Shape::number,         lasting, 1, 20,      ""},
 };
 // clang-format on
 

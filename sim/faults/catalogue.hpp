@@ -138,6 +138,8 @@ enum class Fault : std::uint8_t {
     unhealthy,
     replace_pod,
     crash_agent,
+    flip_db,
+    churn,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);

@@ -62,6 +62,7 @@ bool Episodes::apply(const Episode& episode) {
     if (!applies(episode)) return false;
     active_.push_back({episode, ++ids_, world_.kernel.now});
     if (episode.fault == Fault::swizzle) step_by_step(episode);
+    if (episode.fault == Fault::churn) churn(ids_);
     if (episode.fault == Fault::future_event) world_.agents[episode.one]->post_unknown();
     const Span lasts = waits ? applied_after : episode.lasts;
     if (lasts.us > 0) {
@@ -160,6 +161,8 @@ bool Episodes::apply_now(const Episode& episode) {
             return world_.damage(one, Damage::wal_bit);
         case Fault::misdirect:
             return world_.misdirect(one);
+        case Fault::flip_db:
+            return world_.damage(one, Damage::db_record);
         case Fault::cut_db:
             return world_.damage(one, Damage::db_pages);
         case Fault::lose_log:
@@ -325,6 +328,7 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::future_event:
         case Fault::false_reports:
         case Fault::unhealthy:
+        case Fault::churn:
         case Fault::count_:
             break;
     }
@@ -381,6 +385,20 @@ void Episodes::raise_nospace() {
     const auto leader = world_.cluster.able_leader();
     if (!leader || world_.cluster.data(*leader)->file_mib < world_.config.quota_mib) return;
     world_.cluster.alarm(*leader, EntryKind::nospace, world_.cluster.data(*leader)->id, 0);
+}
+
+void Episodes::churn(std::uint64_t id) {
+    const auto active = std::ranges::find(active_, id, &Active::id);
+    if (active == active_.end()) return;
+    raise_nospace();
+    if (const auto leader = world_.cluster.able_leader())
+        if (world_.cluster.resize(*leader, EntryKind::churn, active->episode.number, 0))
+            felt(Fault::churn);
+    Happening next;
+    next.kind = Kind::fault;
+    next.guard = id;
+    next.payload = churns;
+    world_.kernel.schedule(seconds(1), next);
 }
 
 template <class Ends>
@@ -587,6 +605,7 @@ void Episodes::command_released(std::uint8_t agent, const Command& command) {
 
 void Episodes::happen(const Happening& what) {
     if (what.payload == filled) return raise_nospace();
+    if (what.payload == churns) return churn(what.guard);
     if (what.payload == next_step) return take_next_step();
     if (what.payload == begins) {
         if (due_.empty()) return;  // the faults have ended meanwhile

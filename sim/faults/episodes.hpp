@@ -101,6 +101,7 @@ class Episodes : private PartOfWorld {
     static constexpr std::uint32_t ends = 2;
     static constexpr std::uint32_t filled = 3;
     static constexpr std::uint32_t next_step = 4;
+    static constexpr std::uint32_t churns = 5;
 
     void note_in_a_repair(Fault fault);
     bool apply(const Episode& episode);
@@ -117,6 +118,7 @@ class Episodes : private PartOfWorld {
     bool add_by_hand(std::uint8_t o);
     bool accuse(std::uint8_t o);
     void raise_nospace();
+    void churn(std::uint64_t id);
     template <class Ends>
     void end_those(Ends ends);
     void refresh();

@@ -6,6 +6,8 @@
 
 #include "core/base/mix.hpp"
 #include "core/explain.hpp"
+#include "core/facts/sizes.hpp"
+#include "core/rules/waking.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -52,7 +54,9 @@ void Contents::observed(std::uint8_t agent, CommandId asked, const ContentCompar
         Suspect& suspect = suspects_[agent][o].emplace(Suspect{});
         suspect.life = world_.agents[agent]->life();
         suspect.asked = asked;
-        suspect.asked_at = command->deadline - world_.config.policy.command_deadline;
+        suspect.asked_at =
+            command->deadline -
+            time_allowed(command->body, world_.agents[agent]->state().facts.settings);
         suspect.id = hash.member_id;
         suspect.list = list_of(*leader);
         suspect.found_at = world_.kernel.now;
@@ -77,6 +81,7 @@ void Contents::watch(std::uint8_t leader) {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         const auto& conf = world_.cluster.process(leader).conf;
         const EtcdData* data = world_.cluster.data(o);
+        if (data != nullptr) largest_file_ = std::max(largest_file_, Bytes{data->file_mib << 20});
         const bool votes =
             data != nullptr && std::any_of(conf.begin(), conf.end(), [&](const View& view) {
                 return view.id == data->id && view.ordinal == o && !view.learner;
@@ -97,7 +102,7 @@ void Contents::watch(std::uint8_t leader) {
         const bool lately = one.noticed_at + unknowable > now;
         if (noticed(one) || (lately && asks_anew(agent.state()))) one.noticed_at = now;
         const Instant since = std::max(one.since, agent.runs_since());
-        const Span bound = world_.config.policy.hash_check_period * 2 + unknowable;
+        const Span bound = comparison_period(world_.config.policy, largest_file_) * 2 + unknowable;
         if (since + bound > now || one.noticed_at + unknowable > now) continue;
         findings_.report("S14", name(o) + " differs in content from " + name(leader) +
                                     ", and no agent has noticed for " +

@@ -59,6 +59,7 @@ class Contents : private PartOfOracles {
     std::array<std::optional<Differing>, Network::size> differing_{};
     using Suspects = std::array<std::optional<Suspect>, Network::size>;
     std::array<Suspects, Network::size> suspects_{};  // by finder, then by replica
+    Bytes largest_file_;  // so far; an agent may not know yet that it has shrunk
 };
 
 }  // namespace quorate::sim

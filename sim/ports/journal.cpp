@@ -4,9 +4,11 @@
 
 namespace quorate::sim {
 
-void keep_newest(Journal& journal, const Facts& facts) {
+void keep_newest(Journal& journal, const State& state) {
+    journal.former_floors = state.facts.space.former_floors;
+    journal.defragments = state.restart.defragments;
     // Two records can have the same revision: one was lost, and another agent wrote it anew.
-    const auto& newest = newest_record(facts);
+    const auto& newest = newest_record(state.facts);
     if (journal.newest != newest) journal.newest = newest;
 }
 
@@ -18,6 +20,8 @@ State VolumeJournal::folded() const {
     state.facts.peers = kept_.peers;
     state.facts.settings = kept_.settings;
     state.facts.record_before = kept_.newest;
+    state.facts.space.former_floors = kept_.former_floors;
+    state.restart.defragments = kept_.defragments;
     state.last_command = kept_.folded.last_command;
     for (auto record = kept_.records.rbegin(); record != kept_.records.rend(); ++record) {
         if (record->decision.commands.empty()) continue;

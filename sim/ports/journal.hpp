@@ -8,8 +8,9 @@
 
 namespace quorate::sim {
 
-// Keeps the newest cluster record that the agent knows in its journal, for its next lives.
-void keep_newest(Journal& journal, const Facts& facts);
+// Keeps the newest cluster record that the agent knows, and what it knows of space, for its next
+// lives.
+void keep_newest(Journal& journal, const State& state);
 
 class VolumeJournal final : public JournalPort {
   public:

@@ -61,6 +61,7 @@ std::optional<DiskShape> shape_of(const EtcdData& data) {
         case Damage::none:
         case Damage::wal_last_sector:
         case Damage::wal_cut:
+        case Damage::db_record:
         case Damage::db_value:
             break;
     }

@@ -4,6 +4,7 @@
 //   golden                              last; the milestones of the life, indented below it
 //       (sim/report/milestones); `quorate sim run --scenario FILE --rewrite` writes it
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
+//   compaction off                      the agents compact only after an alarm
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   replicas N parallel|ordered         the last line of the setting: the world begins
@@ -30,6 +31,7 @@
 //   expect agreed A.B                   the members agreed on this cluster version
 //   expect disarmed                     no CORRUPT alarm stands, and no agent doubts the content
 //   expect room                         the same for NOSPACE
+//   expect files MIB                    no database file is larger
 //   expect ready N · expect unready N   readiness as its agent reports it now
 //   expect operation STAGE [TEXT]       the last one is in this stage; its failure contains TEXT
 //   expect backup N                     its agent alone backs up the cluster
@@ -114,6 +116,8 @@ class Runner {
             config_.volumes = value == "delete" ? Retention::on_scale_delete : Retention::retain;
         } else if (what == "backup") {
             config_.backs_up = value == "on";
+        } else if (what == "compaction") {
+            compacts_ = value != "off";
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
         } else if (what == "place" && value == "servers") {
@@ -125,6 +129,7 @@ class Runner {
             const bool ordered = words.size() > 2 && words[2] == "ordered";
             config_.desired.policy = ordered ? PodManagement::ordered : PodManagement::parallel;
             if (quick_) config_.policy = quick_policy();
+            config_.policy.compacts = compacts_;
             if (quick_) config_.snapshot_count = quick_snapshot_count;
             world_ = std::make_unique<World>(config_);
             begin_ = world_->kernel.now;
@@ -223,6 +228,15 @@ class Runner {
             if (agent.alive() && agent.state().space.phase != SpacePhase::enough)
                 return "replica " + std::to_string(int{o}) + " is still trying to free space";
         }
+        return {};
+    }
+
+    // "expect files 90": no database file has more than 90 MiB. Only a defragmentation shrinks one.
+    std::string files_below(std::uint64_t mib) const {
+        for (std::uint8_t o = 0; o < Network::size; ++o)
+            if (const EtcdData* data = world_->cluster.data(o); data && data->file_mib > mib)
+                return "the file of replica " + std::to_string(int{o}) + " has " +
+                       std::to_string(data->file_mib) + " MiB";
         return {};
     }
 
@@ -355,6 +369,7 @@ class Runner {
         if (what == "agreed") return agreed(value);
         if (what == "disarmed") return disarmed();
         if (what == "room") return room();
+        if (what == "files" && n) return files_below(*n);
         if (what == "voters" && n) return voters(*n);
         if (what == "backup" && n) return backup_of(*n);
         if (what == "ready" || what == "unready") return says_ready(words, what == "ready");
@@ -427,6 +442,7 @@ class Runner {
 
     Config config_;
     bool quick_ = true;
+    bool compacts_ = true;
     std::unique_ptr<World> world_;
     Instant begin_;
 };

@@ -46,6 +46,7 @@ class Writer {
           false_report_draws_(options.seed + (1ULL << 62)),
           operation_draws_(options.seed + (1ULL << 61)),
           crash_draws_(options.seed + (1ULL << 60)),
+          database_draws_(options.seed + (1ULL << 59)),
           wanted_(tape.replicas) {
         for (std::size_t i = 0; i < faults_count; ++i) {
             const auto fault = static_cast<Fault>(i);
@@ -70,6 +71,10 @@ class Writer {
         };
         reports_falsely_ = lives_with(Fault::false_reports, false_report_draws_, 10);
         agents_crash_ = lives_with(Fault::crash_agent, crash_draws_, 20);
+        if (lives_with(Fault::churn, database_draws_, options.grows ? 100 : 20))
+            database_faults_.push_back(Fault::churn);
+        if (lives_with(Fault::flip_db, database_draws_, 5))
+            database_faults_.push_back(Fault::flip_db);
         for (const Fault fault : {Fault::restore, Fault::set, Fault::restart, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
         for (const Fault fault : {Fault::abort, Fault::unhealthy, Fault::replace_pod})
@@ -93,6 +98,8 @@ class Writer {
             add_crash_of_agent(begin);
         if (has_power_cut_) add_power_cut(draws_.between(begin, end));
         if (all_go_back_) add_rollback_of_all(begin);
+        for (const Fault fault : database_faults_)
+            add_fault_of_database(fault, begin);
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
     }
@@ -152,6 +159,19 @@ class Writer {
         episode.one =
             static_cast<std::uint8_t>(false_report_draws_.below(std::max(tape_.replicas, 1U)));
         episode.number = static_cast<std::uint32_t>(false_report_draws_.below(kind.most + 1));
+        tape_.episodes.push_back(episode);
+    }
+
+    void add_fault_of_database(Fault fault, Span begin) {
+        const FaultKind& kind = kind_of(fault);
+        Episode episode{.fault = fault, .at = database_draws_.between(begin, end_), .lasts = {}};
+        if (fault == Fault::churn) {
+            episode.lasts = database_draws_.between(seconds(10), kind.lasts_most);
+            episode.number = 1 + static_cast<std::uint32_t>(database_draws_.below(kind.most));
+        } else {
+            episode.one =
+                static_cast<std::uint8_t>(database_draws_.below(std::max(tape_.replicas, 1U)));
+        }
         tape_.episodes.push_back(episode);
     }
 
@@ -268,6 +288,8 @@ class Writer {
     Draws false_report_draws_;
     Draws operation_draws_;
     Draws crash_draws_;
+    Draws database_draws_;
+    std::vector<Fault> database_faults_;
     std::uint64_t wanted_;
     std::array<std::uint64_t, faults_count> weights_{};
     std::uint64_t losses_left_ = 0;
@@ -304,6 +326,7 @@ Tape draw_tape(const TapeOptions& options) {
     tape.volumes = draws.chance(25) ? Retention::on_scale_delete : Retention::retain;
     tape.approves = draws.chance(50);
     tape.backs_up = scramble(options.seed) % 8 == 3;  // leaves the other draws as they are
+    tape.compacts = scramble(options.seed) / 8 % 4 != 0;
     tape.faults_end = Span{options.until.us * 6 / 10};
     Writer(options, tape).write(Span{options.until.us / 15}, tape.faults_end);
     return tape;
@@ -319,6 +342,7 @@ Config config_of(const Tape& tape) {
     if (tape.quick) config.snapshot_count = quick_snapshot_count;
     config.volumes = tape.volumes;
     config.backs_up = tape.backs_up;
+    config.policy.compacts = tape.compacts;
     return config;
 }
 
@@ -327,7 +351,7 @@ std::string text_of(const Tape& tape, const std::string& claim) {
     text << "claim " << claim << "\ntape\nseed " << tape.seed << "\nversion "
          << to_text(tape.version) << "\npolicy " << (tape.quick ? "quick" : "default")
          << "\nvolumes " << (tape.volumes == Retention::retain ? "retain" : "delete")
-         << (tape.backs_up ? "\nbackup on" : "")
+         << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "") << "\nreplicas "
          << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
@@ -367,6 +391,8 @@ class Reader {
             tape_.volumes = value == "delete" ? Retention::on_scale_delete : Retention::retain;
         else if (words[0] == "backup")
             tape_.backs_up = value == "on";
+        else if (words[0] == "compaction")
+            tape_.compacts = value != "off";
         else if (words[0] == "place" && value == "servers")
             tape_.place = PlaceKind::servers;
         else if (words[0] == "replicas") {

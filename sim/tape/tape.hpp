@@ -22,6 +22,7 @@ struct Tape {
     bool quick = true;  // true: policy `quick`; false: the default policy
     Retention volumes = Retention::retain;
     bool backs_up = false;  // continuously
+    bool compacts = true;   // Policy::compacts
     Span faults_end;
     bool approves = true;           // an operator approves the rebuild of a parked cluster
     std::vector<Episode> episodes;  // by time; first those that wait for a command
@@ -34,6 +35,7 @@ struct TapeOptions {
     std::uint32_t replicas = 0;      // 0: drawn
     std::optional<Version> version;  // else drawn
     std::vector<Fault> faults;       // empty: all may be drawn
+    bool grows = false;  // a client that never compacts writes in every life, not in a fifth
     PlaceKind place = PlaceKind::pods;
 };
 Tape draw_tape(const TapeOptions& options);

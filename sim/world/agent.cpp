@@ -325,7 +325,7 @@ void Agent::release(std::span<const Command> commands) {
             journal.peers = state().facts.peers;
         if (std::holds_alternative<AgentStarted>(seen)) journal.settings = state().facts.settings;
         journal.settings.generation = state().facts.settings.generation;
-        keep_newest(journal, state().facts);
+        keep_newest(journal, state());
     }
     world_.faults.committed(commands.size());
     if (!alive_) return;
@@ -348,6 +348,12 @@ const MemberStatus& Agent::own_status() const {
     return own == nullptr ? unknown : own->status;
 }
 
+StorageStatus Agent::storage() const {
+    const auto compacted = static_cast<std::int64_t>(world_.cluster.process(self_).compacted);
+    return {.compacted = Revision{compacted},
+            .disk_free = Bytes{world_.cluster.medium(self_).full ? 0 : 1ULL << 40}};
+}
+
 void Agent::probe() {
     bool all_serve = true;  // a learner does not serve, and is probed as often [Prober::tick]
     for (const Ordinal ordinal : probed_) {
@@ -360,10 +366,11 @@ void Agent::probe() {
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
         if (!status.answers && o != self_ && !world_.has_host())
             status.machine_is_away = !world_.agents[o]->alive() || !world_.network.linked(self_, o);
+        if (o == self_ && status.serves && !status.refuses_agents) status.storage = storage();
         all_serve &= status.serves;
         PostedStatus& posted = posted_[o];
         const bool changed =
-            !posted.status || without_growth(*posted.status) != without_growth(status);
+            !posted.status || is_news(*posted.status, status, Bytes{world_.config.quota_mib << 20});
         if (changed || world_.kernel.now >= posted.at + world_.config.policy.heartbeat_period) {
             posted = {status, world_.kernel.now};
             post(ReplicaProbed{ordinal, status});

@@ -188,6 +188,7 @@ class Agent final : private PartOfWorld,
     bool takes_records() const;
     bool needs_password() const;
     void keep_time();
+    StorageStatus storage() const;
     void probe();
     // agent_api.cpp: the adapter of the host's API.
     void look_at_api();

@@ -398,7 +398,10 @@ struct Agent::Execute {
         change(body.via, body.fence,
                [&](std::uint8_t via, std::uint64_t uid) -> std::optional<Refused> {
                    const auto kind = body.at == Revision{} ? EntryKind::erase : EntryKind::compact;
-                   if (world.cluster.resize(via, kind, 0, uid)) return std::nullopt;
+                   const auto at = static_cast<std::uint64_t>(body.at.value);
+                   if (at != 0 && at <= world.cluster.process(via).compacted)
+                       return Refused{Refusal::compacted, "required revision has been compacted"};
+                   if (world.cluster.resize(via, kind, at, uid)) return std::nullopt;
                    return Refused{Refusal::no_leader, "etcdserver: no leader"};
                });
     }
@@ -450,10 +453,13 @@ struct Agent::Execute {
     template <class Ask>
     void change(Ordinal through, Fence fence, Ask ask) const {
         const auto via = static_cast<std::uint8_t>(through.value);
-        if (!agent.fenced(fence)) return refuse(Refusal::precondition, "authority is gone");
+        const bool needs_lease =
+            fence != Fence{} || !std::holds_alternative<Compact>(waiting.command.body);
+        if (needs_lease && !agent.fenced(fence))
+            return refuse(Refusal::precondition, "authority is gone");
         if (!world.network.connects(agent.self_, via))
             return refuse(Refusal::not_reachable, "connection refused");
-        world.oracles.changing(agent.self_, waiting.command, fence);
+        if (needs_lease) world.oracles.changing(agent.self_, waiting.command, fence);
         const std::uint64_t uid = world.await_request(via, agent.self_, waiting.command,
                                                       waiting.number, waiting.answer_lost);
         if (auto no = ask(via, uid)) {

@@ -49,6 +49,20 @@ void Cluster::take_write(std::uint8_t o, std::uint64_t write) {
     p.has[write] = true;
 }
 
+void Cluster::compact(std::uint8_t o, std::uint64_t revision) {
+    Process& p = at(o);
+    p.before_compaction.reset();
+    if (p.applied > std::max(disk(o).in_db, p.joined_at))
+        p.before_compaction = std::pair(p.compacted, p.thinned);
+    p.compacted = revision;
+    if (p.superseded || p.freeable_mib > 0) p.thinned = p.compacted;
+    p.superseded = false;
+    std::erase_if(p.churned, [&](const auto& one) { return one.first <= revision; });
+    p.freeable_mib = 0;
+    for (const auto& [written_at, mib] : p.churned)
+        p.freeable_mib += mib;
+}
+
 // True if the entry took effect [membership/cluster.go ValidateConfigurationChange].
 bool Cluster::apply_one(std::uint8_t o, const LogEntry& entry) {
     Process& p = at(o);
@@ -104,10 +118,14 @@ bool Cluster::apply_one(std::uint8_t o, const LogEntry& entry) {
         case EntryKind::room:
             std::erase(p.short_of, id);
             return true;
+        case EntryKind::churn:
         case EntryKind::fill:
         case EntryKind::store:
             if (!p.accused.empty() || !p.short_of.empty()) return false;
-            (entry.kind == EntryKind::fill ? p.freeable_mib : p.stored_mib) += entry.payload;
+            (entry.kind == EntryKind::store ? p.stored_mib : p.freeable_mib) += entry.payload;
+            if (entry.kind == EntryKind::churn)
+                p.churned.emplace_back(static_cast<std::uint64_t>(revision(o).value),
+                                       entry.payload);
             if (p.applied <= disk(o).file_index) return true;  // applied before the restart, too
             disk(o).file_mib = std::max(disk(o).file_mib, p.freeable_mib + p.stored_mib);
             disk(o).file_index = p.applied;
@@ -116,13 +134,10 @@ bool Cluster::apply_one(std::uint8_t o, const LogEntry& entry) {
             p.stored_mib -= std::min(p.stored_mib, entry.payload);
             return true;
         case EntryKind::compact:
-            p.before_compaction.reset();
-            if (p.applied > std::max(disk(o).in_db, p.joined_at))
-                p.before_compaction = std::pair(p.compacted, p.thinned);
-            p.compacted = static_cast<std::uint64_t>(revision(o).value);
-            if (p.superseded || p.freeable_mib > 0) p.thinned = p.compacted;
-            p.superseded = false;
-            p.freeable_mib = 0;
+            if (entry.payload == 0)
+                compact(o, static_cast<std::uint64_t>(revision(o).value));
+            else if (entry.payload > p.compacted)
+                compact(o, entry.payload);
             return true;
         case EntryKind::agree:
             return true;

@@ -42,6 +42,8 @@ std::optional<ExitClass> Cluster::cannot_open(std::uint8_t o) {
             return ExitClass::wal_damaged;
         case Damage::db_pages:
             return ExitClass::db_damaged;
+        case Damage::db_record:
+            return ExitClass::unknown;
         case Damage::db_half:
             // From 3.5 the file is preallocated: half of a small one still holds all its pages.
             if (at(o).version < Version{3, 5, 0}) return ExitClass::db_damaged;

@@ -32,6 +32,12 @@ std::vector<std::uint8_t> ordinals_in(const std::string& initial_cluster) {
     return ordinals;
 }
 
+bool defragments_first(const Process& p) {
+    return std::ranges::any_of(p.start.flags, [](const std::string& flag) {
+        return flag.find("bootstrap-defrag") != std::string::npos;
+    });
+}
+
 }  // namespace
 
 Cluster::Cluster(Kernel& kernel, Network& network, std::array<Volume, Network::size>& volumes,
@@ -67,7 +73,11 @@ void Cluster::start(std::uint8_t o, const StartEtcd& how, const EtcdFlags& flags
     boot.guard = incarnation;
     const Span usual =
         kernel_.streams.between(o, Purpose::boot, milliseconds(150), milliseconds(600));
-    kernel_.schedule(usual + slow_[o], boot);
+    const bool defragments = defragments_first(p);
+    if (defragments && surroundings_[o].defrag_takes != Span{})
+        watcher_.suffered(Fault::slow_defrag);
+    kernel_.schedule(usual + slow_[o] + (defragments ? surroundings_[o].defrag_takes : Span{}),
+                     boot);
 }
 
 void Cluster::boot(std::uint8_t o) {
@@ -176,6 +186,7 @@ void Cluster::come_up(std::uint8_t o) {
     kernel_.schedule(
         Span{static_cast<std::int64_t>(kernel_.streams.below(o, Purpose::boot, 100'000))}, first);
     apply_entries(o, UINT64_MAX);
+    if (p.up() && defragments_first(p)) disk(o).file_mib = p.freeable_mib + p.stored_mib;
     if (at(o).up() && !passes_initial_check(o)) end(o, ExitClass::data_inconsistent);
 }
 

@@ -82,6 +82,7 @@ struct Process {
     std::vector<MemberId> accused;   // those with a CORRUPT alarm; it stops writes
     std::vector<MemberId> short_of;  // those with a NOSPACE alarm; it stops writes
     std::uint64_t freeable_mib = 0;  // what a compaction would free
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> churned;  // part of that: revision, MiB
     std::uint64_t stored_mib = 0;
     std::vector<std::uint64_t> hashes;  // after each applied write
     std::vector<bool> has;              // by number of the write
@@ -301,6 +302,7 @@ class Cluster : private Footing {
     bool can_write(std::uint8_t o);
     ExitClass end_of_removed(std::uint8_t o);
     void take_write(std::uint8_t o, std::uint64_t write);
+    void compact(std::uint8_t o, std::uint64_t revision);
     bool apply_one(std::uint8_t o, const LogEntry& entry);
     void publish(std::uint8_t o);
 

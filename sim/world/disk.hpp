@@ -26,13 +26,14 @@ enum class EntryKind : std::uint8_t {
     publish,  // a member publishes its name, and counts as started from then on
     accuse,   // raises the CORRUPT alarm for a member; 0: without a name
     disarm,   // disarms it
-    fill,     // MiB of revisions that a compaction frees
+    fill,     // MiB of old revisions, which any compaction frees
     store,    // MiB that only deleting frees
     erase,
-    compact,
+    compact,  // payload: the revision; 0: the newest
     nospace,  // raises the NOSPACE alarm for a member
     room,     // disarms it
     agree,    // the members agree on a cluster version; payload: its minor
+    churn,    // MiB that the present revision adds to the history
 };
 
 // A change of membership. There can be one at a time, and it takes effect when it is applied.
@@ -60,6 +61,7 @@ enum class Damage : std::uint8_t {
     wal_lost,         // the log directory is gone, the database is not
     restore_killed,   // a `snapshot restore` of its database was killed: there is no log yet
     db_value,         // bytes of a value
+    db_record,        // one bit in the framing of a key's record
     db_half,          // the file cut to half its size
     db_pages,         // the file cut within its used pages
     db_lost,
@@ -126,8 +128,10 @@ struct Journal {
     Settings settings =
         {};  // these distinguish an absence of the agent from a silence of its peers
     std::optional<ClusterRecord> newest = {};
-    State folded = {};     // the state before the first of `records`
-    bool flipped = false;  // a bit is wrong: the next life sets the journal aside
+    std::vector<SizeFloor> former_floors = {};
+    bool defragments = false;  // RestartState::defragments
+    State folded = {};         // the state before the first of `records`
+    bool flipped = false;      // a bit is wrong: the next life sets the journal aside
 };
 
 // The source of a restore on the volume of its seed, and what the agent has made of it.

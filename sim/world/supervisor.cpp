@@ -285,7 +285,9 @@ bool World::damage(std::uint8_t o, Damage kind) {
     if (!volumes[o].data) return true;  // the claim was to be deleted once the pod ended
     // A log that still has its first entry holds all that the database held.
     const bool loses = kind != Damage::db_lost || volumes[o].data->snapshot != 0;
-    if (loses) losing(o);
+    // No examination finds a damaged record, so it reveals no earlier rollback either.
+    const bool hides_rollback = kind == Damage::db_record && oracles.has_lost(o);
+    if (loses && !hides_rollback) losing(o);
     cluster.damage(o, kind);
     return true;
 }
@@ -326,7 +328,7 @@ void World::lose_journal(std::uint8_t o, std::size_t records) {
     volumes[o].journal.peers = state.facts.peers;
     volumes[o].journal.settings = state.facts.settings;
     volumes[o].journal.newest.reset();
-    keep_newest(volumes[o].journal, state.facts);
+    keep_newest(volumes[o].journal, state);
 }
 
 void World::swap_journals(std::uint8_t a, std::uint8_t b) {

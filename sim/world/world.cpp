@@ -36,6 +36,9 @@ Policy quick_policy() {
     policy.authority_ttl = seconds(6);
     policy.peers_wait = seconds(2);
     policy.record_copies = true;
+    policy.damaged_after = seconds(2);
+    policy.defragment_after = seconds(15);
+    policy.slowest_rate = Bytes{50 << 20};
     return policy;
 }
 

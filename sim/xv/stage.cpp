@@ -53,6 +53,7 @@ constexpr std::array damage_names = {
     DamageName{"wal-lost", Damage::wal_lost},
     DamageName{"restore-killed", Damage::restore_killed},
     DamageName{"db-value", Damage::db_value},
+    DamageName{"db-record", Damage::db_record},
     DamageName{"db-half", Damage::db_half},
     DamageName{"db-pages", Damage::db_pages},
     DamageName{"db-lost", Damage::db_lost},

@@ -56,6 +56,8 @@ ARROWS = {
     "adapters/backup": EDGE + ["adapters/disk", "adapters/etcd", "adapters/metrics", "adapters/object_store",
                                "adapters/pki", "adapters/process", "adapters/revisions", "core",
                                "core/lifecycles", "core/rules"],
+    "adapters/checkup": EDGE + ["adapters/backup", "adapters/etcd", "adapters/http", "adapters/pki",
+                                "adapters/status", "core/rules"],
     "adapters/sql": EDGE,
     "adapters/object_store": EDGE + ["adapters/http"],
     "adapters/config": EDGE + ["adapters/peer", "adapters/machine", "core/rules"],
@@ -137,9 +139,9 @@ def may_include(folder, target):
 
 
 def folder_of(path):
-    """The rules of backups are kept apart for the reader, and have the arrows of all rules."""
+    """The rules of backups and of the check-up are kept apart for the reader, and have the arrows of all rules."""
     folder = str(Path(path).parent)
-    return "core/rules" if folder == "core/rules/backup" else folder
+    return "core/rules" if folder in ("core/rules/backup", "core/rules/checkup") else folder
 
 
 def problems_in(path, text):

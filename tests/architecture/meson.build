@@ -19,7 +19,7 @@ test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, 
 test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: 'architecture')
 test('words', python, args: [files('words.py'), source_root], env: quiet, suite: 'architecture')
 test('symbols', python, args: [files('symbols.py'), nm, 'core', core_base, core_model, core_facts,
-  core_rules, core_lifecycles, core, core_consensus], env: quiet, suite: 'architecture')
+  core_rules, core_lifecycles, core, core_consensus, core_checkup], env: quiet, suite: 'architecture')
 test('sim_symbols', python, args: [files('symbols.py'), nm, 'sim', core_engine, sim_apart, sim_enumerate, sim_lib],
   env: quiet, suite: 'architecture')
 test('rules_doc', python, args: [files('../../tools/rules-doc'), core_dump, source_root],

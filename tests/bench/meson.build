@@ -16,4 +16,6 @@ endif
 if get_option('product')
   executable('migration_client', 'migration_client.cpp', include_directories: root, link_with: [adapters_backup, adapters_import],
     build_by_default: false)
+  executable('load_client', 'load_client.cpp', include_directories: root, link_with: adapters_etcd,
+    build_by_default: false)
 endif

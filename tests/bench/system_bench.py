@@ -30,7 +30,7 @@ from datetime import datetime
 
 import proc
 
-DEADLINE_S = 60
+DEADLINE_S = 1800  # a member of 8 GiB must fit
 
 
 def free_base(count=100):
@@ -102,8 +102,8 @@ def put_rate(ports, puts=8000, threads=8):
 class Bare:
     """Three members started by hand with static configuration."""
 
-    def __init__(self, etcd, base, own_sessions):
-        self.etcd, self.base, self.own_sessions = etcd, base, own_sessions
+    def __init__(self, etcd, base, own_sessions, flags=()):
+        self.etcd, self.base, self.own_sessions, self.flags = etcd, base, own_sessions, flags
         self.dir = tempfile.mkdtemp(prefix="quorate-bench-")
         self.processes = {}
 
@@ -118,7 +118,7 @@ class Bare:
              f"--advertise-client-urls=http://127.0.0.1:{client}",
              f"--listen-peer-urls=http://127.0.0.1:{peer}",
              f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
-             f"--initial-cluster={cluster or self.peers()}", f"--initial-cluster-state={state}"],
+             f"--initial-cluster={cluster or self.peers()}", f"--initial-cluster-state={state}", *self.flags],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=self.own_sessions)
 
     def form(self):
@@ -170,8 +170,8 @@ class Bare:
 class Supervised:
     """The same three members under quorate."""
 
-    def __init__(self, quorate, etcd, base):
-        self.quorate, self.etcd, self.base = quorate, etcd, base
+    def __init__(self, quorate, etcd, base, settings=()):
+        self.quorate, self.etcd, self.base, self.settings = quorate, etcd, base, settings
         self.dir = tempfile.mkdtemp(prefix="quorate-bench-")
         self.up = None
 
@@ -179,7 +179,8 @@ class Supervised:
         start = time.monotonic()
         self.up = subprocess.Popen(
             [self.quorate, "up", "--replicas", "3", "--dir", self.dir, "--no-tls", "--etcd", self.etcd,
-             "--port-base", str(self.base)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+             "--port-base", str(self.base), *(f"--set={one}" for one in self.settings)],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         until("supervised formation", lambda: all(serves(self.base + 10 * k) for k in range(3)))
         return time.monotonic() - start
 
@@ -189,7 +190,7 @@ class Supervised:
         return json.loads(text)
 
     def steady(self):
-        subprocess.run([self.quorate, "wait", "--for", "steady", "--dir", self.dir, "--timeout", "60s"],
+        subprocess.run([self.quorate, "wait", "--for", "steady", "--dir", self.dir, "--timeout", f"{DEADLINE_S}s"],
                        check=True, capture_output=True)
 
     def replace(self, k=1):
@@ -201,7 +202,7 @@ class Supervised:
         old = member["member_id"]
         until("replacement", lambda: any(
             m["ordinal"] == k and m["role"] == "voter" and m["ready"] and m["member_id"] != old
-            for m in self.status()["members"]))
+            for m in self.status()["members"]), period_s=0.5)  # the time is taken from the logs
         self.steady()
         stamps = {}
         for replica in range(3):
@@ -268,11 +269,11 @@ def main():
         "formation_s": {"bare": median["form_bare"], "quorate": median["form"],
                         "ratio": median["form"] / median["form_bare"], "target": 1.5},
         "replacement_s": {"etcdctl": median["replace_bare"], "quorate": median["replace"],
-                          "ratio": median["replace"] / median["replace_bare"], "target": 2.0},
+                          "ratio": median["replace"] / median["replace_bare"], "target": 1.1},
         "puts_per_s": {"bare": median["put_bare"], "quorate": median["put"],
-                       "ratio": median["put"] / median["put_bare"], "target": 0.97},
+                       "ratio": median["put"] / median["put_bare"], "target": 0.98},
         "agent_rss_mib": {"value": memory, "target": 40},
-        "agent_idle_cpu": {"value": cpu, "target": 0.01},
+        "agent_idle_cpu": {"value": cpu, "target": 0.003},
     }, sys.stdout, indent=2)
     print()
 

@@ -130,3 +130,17 @@ tests:
       - eval_time: 12m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="QuorateRecordReplaced"}', value: 1}]
+
+  - name: live data will soon fill a database that is nearly full
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_quota_used_ratio{namespace="ns", job="q-headless", replica="0"}', values: 0.9x60}
+      - {series: 'quorate_database_full_in_seconds{namespace="ns", job="q-headless", replica="0"}', values: 86400x60}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateDatabaseFillsUp"}', value: 1}
+          - {labels: '{alertname="QuorateDatabaseNearlyFull"}', value: 1}

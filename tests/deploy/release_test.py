@@ -39,7 +39,7 @@ class Release(unittest.TestCase):
         cls.path = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 
         def make(name, umask):
-            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, cls.path / name, umask=umask)
+            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, "--etcd", "3.5", cls.path / name, umask=umask)
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(make, ("one", "two"), (0o022, 0o077)))
@@ -101,6 +101,15 @@ class Release(unittest.TestCase):
         run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
         libraries = self.run_cluster(self.tree / "usr/bin/quorate")
         self.assertLessEqual(set(self.tree.glob("usr/lib/quorate/lib*")), libraries)
+
+    def test_the_package_prefers_its_etcd_and_has_the_other_release(self):
+        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        for words, release in (((), ETCD), (("--etcd", "3.5"), "3.5.")):
+            place = ("--dir", self.here / release)
+            printed = run(self.tree / "usr/bin/quorate", "up", "--detach", "--replicas", "0", *words, *place,
+                          "--port-base", str(free_port_base()))
+            run(self.tree / "usr/bin/quorate", "down", *place)
+            self.assertIn("using etcd " + release, printed)
 
     def test_the_package_depends_only_on_what_debian_12_and_13_both_have(self):
         depends = run("dpkg-deb", "--field", self.file("*.deb"), "Depends")

@@ -48,6 +48,22 @@ struct Damage : Lifecycle {
 };
 struct LongDamage : Damage {};  // only `tools/test --long`: as a deleted volume
 
+// No examination finds this, and etcd's message has no class.
+TEST_F(Damage, DataOnWhichEtcdKeepsExitingIsReplaced) {
+    form({.set = {"damaged_after=1s", "unresponsive_after=1h"}});
+    const std::string value = "the value after the bit that flips";
+    cluster().put("to-be-damaged", value);
+    cluster().await_committed(2, "to-be-damaged");
+    replaced_after(2, [&] {
+        const fs::path db = disk::db_of(cluster().disk(2));
+        const std::string bytes = disk::bytes_of(db);
+        for (std::size_t at = bytes.find(value); at != std::string::npos;
+             at = bytes.find(value, at + 1))
+            disk::overwrite(db, at - 2, "\x2e");  // the tag of the value, with wire type 6
+    });
+    EXPECT_TRUE(cluster().has_set_aside(2, "etcd-keeps-exiting"));
+}
+
 // A learner of etcd 3.6 that joins by a snapshot serves only after the next entry of the log
 // (docs/etcd-facts.md#learners), and no client writes one here. The agent's entry must not mislead
 // etcd's periodic check, which compares the members' answers for "now", also after a restart.

@@ -155,5 +155,15 @@ test('e2e-salvage', salvage_tests,
   depends: quorate,
   timeout: 900)
 
+test('e2e-usage', executable('usage', 'usage_test.cpp',
+    include_directories: root, override_options: light, link_with: [e2e_support, test_etcd],
+    dependencies: [gtest_main_optimized, json, threads]),
+  suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
+test('e2e-check', executable('check', 'check_test.cpp',
+    include_directories: root, override_options: light, link_with: test_etcd,
+    dependencies: [gtest_main_optimized, json, threads]),
+  suite: 'e2e', env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
 subdir('hostile')
 subdir('servers')

@@ -71,7 +71,7 @@ TEST_F(PublicCases, K0s7876ARestoreElsewhereHasItsOwnAddresses) {
 
 // k0sproject/k0s#2358, bitnami/charts#6871: the restored store was full, and refused every write.
 TEST_F(PublicCases, K0s2358AFullDatabaseHasRoomAfterItsRestore) {
-    Cluster cluster(one({"etcd_arguments=--quota-backend-bytes=16777216"}));
+    Cluster cluster(one({"etcd_arguments=--quota-backend-bytes=16777216", "compaction=off"}));
     const auto client = cluster.serving_client();
     bool full = false;
     for (int i = 0; i < 40 && !full; ++i) {

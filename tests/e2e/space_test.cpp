@@ -2,8 +2,11 @@
 // report when only a person can free space (S13).
 #include <gtest/gtest.h>
 
+#include <fstream>
+#include <sstream>
 #include <stdexcept>
 
+#include "tests/e2e/support/control_plane.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
@@ -15,7 +18,21 @@ struct Space : Lifecycle {
     Cluster::Options small_quota() {
         return {.replicas = 3,
                 .policy = "parallel",
-                .set = {"etcd_arguments=--quota-backend-bytes=16777216", "heartbeat_period=1s"}};
+                .set = {"etcd_arguments=--quota-backend-bytes=16777216", "heartbeat_period=1s",
+                        "compaction=off"}};
+    }
+    std::uint64_t mib_of(int ordinal, Bytes MemberStatus::*size) {
+        return (cluster().client(ordinal)->status(seconds(5)).*size).value >> 20;
+    }
+    void await_files_below(std::uint64_t mib) {
+        for (int i = 0; i < 3; ++i)
+            cluster().await("a smaller file", [&] {
+                const MemberStatus status = cluster().client(i)->status(seconds(5));
+                return status.serves && status.db_size < Bytes{mib << 20};
+            });
+    }
+    bool status_says(const std::string& text) {
+        return cluster().command({"status"}).out.find(text) != std::string::npos;
     }
     bool alarm_stands() {
         const auto alarms = cluster().serving_client()->alarms(seconds(5));
@@ -78,6 +95,66 @@ TEST_F(Space, ADatabaseFullOfWhatIsWantedParksUntilKeysAreDeleted) {
     cluster().await_steady(3);
 }
 
+// The client waits for each compaction, so that a slow agent does not fail the test.
+TEST_F(Space, HistoryIsCompactedBeforeItFillsTheQuota) {
+    form({.set = {"quota=32MiB"}});
+    for (int i = 0; i < 3 * 32 * 4; ++i) {
+        cluster().put("the same", std::string(value_bytes / 4, 'x'));
+        if (i % 8 != 0) continue;
+        cluster().await("a compaction", [&] {
+            return mib_of(cluster().leader(), &MemberStatus::db_size_in_use) < 26;
+        });
+    }
+    EXPECT_FALSE(alarm_stands());
+    EXPECT_TRUE(status_says("compacted by Quorate"));
+}
+
+TEST_F(Space, AForecastNamesThePrefixThatGrows) {
+    form({.replicas = 1, .set = {"quota=32MiB"}});
+    for (int mib = 2; mib <= 14; mib += 2) {
+        const Revision last = cluster().put(key(mib), std::string(value_bytes, 'x'));
+        cluster().serving_client()->compact(last, seconds(10));
+        cluster().put(key(mib + 1), std::string(value_bytes, 'x'));
+        cluster().await("a probe since the compaction",
+                        [&] { return cluster().member(0)["db_size_in_use_bytes"] >= mib << 20; });
+    }
+    cluster().put(key(0), std::string(value_bytes, 'x'));
+    cluster().await("a forecast", [&] { return status_says("the newest keys are in wanted/"); });
+}
+
+TEST_F(Space, AQuotaThatDoesNotFitTheDiskIsRefused) {
+    form({.replicas = 1, .set = {}});
+    const Ran ran = cluster().command({"set", "quota=1000000GiB"});
+    EXPECT_EQ(ran.status, 2);
+    EXPECT_NE(ran.err.find("does not fit the disk"), std::string::npos) << ran.err;
+}
+
+TEST_F(Space, AKubernetesClusterIsLeftToItsApiServer) {
+    form({.replicas = 1, .set = {}});
+    cluster().put("/registry/namespaces/kube-system", "");
+    cluster().await("its name in the status",
+                    [&] { return status_says("compacted by kube-apiserver"); });
+}
+
+TEST_F(Space, EachMemberIsDefragmentedAfterKeysWereDeleted) {
+    // etcd 3.4 cannot defragment before it serves.
+    const std::string release = etcd_release()->version < Version{3, 5, 0} ? "3.5" : "";
+    form({.set = {"quota=64MiB", "defragment_after=2s"}, .etcd = release});
+    const auto ids = cluster().member_ids(3);
+    for (int i = 0; i < 20; ++i)
+        cluster().put(key(i), std::string(value_bytes, 'x'));
+    for (int i = 0; i < 20; ++i)
+        cluster().erase(key(i));
+    const Revision last = cluster().put("after", "");
+    cluster().await("the compaction", [&] {
+        return !std::holds_alternative<Unknown>(
+            cluster().serving_client()->compact(last, seconds(10)));
+    });
+    await_files_below(10);
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().member_ids(3), ids);
+}
+
 using LongSpace = Space;
 
 TEST_F(LongSpace, AFullDatabaseTakesWritesAgainWithTheQuotaThatIsAdvised) {
@@ -87,6 +164,53 @@ TEST_F(LongSpace, AFullDatabaseTakesWritesAgainWithTheQuotaThatIsAdvised) {
     const Ran raised = cluster().command({"set", "quota=32MiB"});
     EXPECT_EQ(raised.status, 0) << raised.out << raised.err;
     EXPECT_TRUE(writer().goes_on());
+}
+
+// A watch cache that fills itself again ends all its watches, and their informers list again.
+TEST_F(LongSpace, AnApiServerListsNothingAgainWhileTheMembersAreDefragmented) {
+    if (ControlPlane::programs().empty()) GTEST_SKIP() << "no Kubernetes: run tools/kube-versions";
+    form({.set = {"quota=64MiB", "defragment_after=2s"}});
+    const test::TempDir dir;
+    ControlPlane control_plane(dir.path());
+    control_plane.start_api_server(cluster(), {"--etcd-compaction-interval=20s"});
+    control_plane.start_controllers();
+    const auto lists = [&] {
+        std::istringstream metrics(control_plane.kubectl({"get", "--raw", "/metrics"}).out);
+        int sum = 0;
+        for (std::string line; std::getline(metrics, line);)
+            if (line.starts_with("apiserver_watch_cache_initializations_total"))
+                sum += std::stoi(line.substr(line.rfind(' ')));
+        return sum;
+    };
+    const int at_start = lists();
+    ASSERT_GT(at_start, 0);
+    std::ofstream(dir / "value") << std::string(1'000'000, 'x');
+    for (int i = 0; i < 20; ++i)
+        control_plane.kubectl(
+            {"create", "configmap", "c" + std::to_string(i), "--from-file", dir / "value"});
+    ASSERT_GE(mib_of(cluster().leader(), &MemberStatus::db_size), 18U);
+    ASSERT_EQ(control_plane.kubectl({"delete", "configmaps", "--all"}).status, 0);
+    await_files_below(15);
+    cluster().await_steady(3);
+    ASSERT_EQ(control_plane.kubectl({"create", "deployment", "web", "--image=none"}).status, 0);
+    control_plane.await_pods(1);
+    EXPECT_EQ(lists(), at_start);
+}
+
+TEST_F(Space, ACheckOfAHealthyClusterFindsOnlyThatItHasNoBackup) {
+    form({.replicas = 1, .set = {}});
+    const auto checks = [&] {
+        std::string names;
+        const auto json =
+            nlohmann::json::parse(cluster().command({"check", "--output", "json"}).out);
+        for (const auto& finding : json.at("findings"))
+            if (finding.at("check") != "sync") names += finding.at("check").get<std::string>();
+        return names;
+    };
+    EXPECT_EQ(checks(), "backup");
+    const test::TempDir store;
+    ASSERT_EQ(cluster().command({"backup", "enable", "file://" + store.path().string()}).status, 0);
+    cluster().await("a check without findings", [&] { return checks().empty(); });
 }
 
 }  // namespace

@@ -31,6 +31,12 @@ struct Upgrade : Lifecycle {
         words.insert(words.end(), more.begin(), more.end());
         return cluster().command(words);
     }
+    static std::vector<std::string> through(const std::vector<const char*>& releases) {
+        std::vector<std::string> words;
+        for (const char* release : releases)
+            words.insert(words.end(), {"--through", etcd_release(release)->etcd});
+        return words;
+    }
     // Stops all replicas, and starts all of them with another etcd.
     void swap_all(const std::string& release) {
         cluster().stop_all();
@@ -84,20 +90,19 @@ struct Upgrade : Lifecycle {
     }
 };
 
+using LongUpgrade = Upgrade;
+
 // `tools/test` builds such a release only with --long.
 struct UpgradeFromOldRelease : Upgrade {
     void SetUp() override { need({etcd_3_5_old, etcd_3_5, etcd_3_6}); }
 };
 
-TEST_F(Upgrade, RollsFrom35To36AndTo37AndLosesNothing) {
-    const auto ids = form_with(etcd_3_5, {"snapshot_count=100"}).member_ids(3);
-    Ran ran = upgrade(etcd_3_6);
-    EXPECT_EQ(ran.status, 0) << ran.err;
-    expect_all_run(etcd_3_6, ids);
-    await_agreed("3.6");
-    EXPECT_TRUE(writer().goes_on(300)) << "so that every log begins anew";
-    ran = upgrade(etcd_3_7);
-    EXPECT_EQ(ran.status, 0) << ran.err;
+TEST_F(Upgrade, OneCommandGoesFrom34To37AndLosesNothing) {
+    const auto ids = form_with(etcd_3_4, {"snapshot_count=2000"}).member_ids(3);
+    const Ran ran = upgrade(etcd_3_7, through({etcd_3_6, etcd_3_5}));
+    ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
+    EXPECT_TRUE(has(ran.out, "step 2 of 3: upgrade to etcd 3.6.16")) << ran.out;
+    EXPECT_FALSE(has(ran.out, "downgrade")) << ran.out;
     expect_all_run(etcd_3_7, ids);
     for (int i = 0; i < 3; ++i) {
         const auto copies = cluster().copies(i);
@@ -107,29 +112,56 @@ TEST_F(Upgrade, RollsFrom35To36AndTo37AndLosesNothing) {
     }
 }
 
+// The members agree on the new cluster version only some seconds after the upgrade.
+TEST_F(Upgrade, OneCommandGoesBackFrom36To35RightAfterTheUpgrade) {
+    const auto ids = form_with(etcd_3_5).member_ids(3);
+    ASSERT_EQ(upgrade(etcd_3_6).status, 0);
+    const Ran ran = upgrade(etcd_3_5);
+    ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
+    expect_all_run(etcd_3_5, ids);
+}
+
+TEST_F(LongUpgrade, GoesBackFrom37To35AndUpAgain) {
+    const auto ids = form_with(etcd_3_7).member_ids(3);
+    for (const char* release : {etcd_3_6, etcd_3_5, etcd_3_7, etcd_3_6}) {
+        const Ran ran = upgrade(release, through({etcd_3_6}));
+        ASSERT_EQ(ran.status, 0) << release << ran.out << ran.err;
+        expect_all_run(release, ids);
+    }
+}
+
+TEST_F(LongUpgrade, TheSameCommandGoesOnWhereItWasEnded) {
+    const auto ids = form_with(etcd_3_5).member_ids(3);
+    cluster().await_steady(3);
+    await_agreed("3.5");
+    const Ran ended =
+        cluster().command({"upgrade", "--etcd", etcd_release(etcd_3_7)->etcd, "--through",
+                           etcd_release(etcd_3_6)->etcd, "--timeout", "1ms"});
+    ASSERT_EQ(ended.status, 4) << ended.out << ended.err;
+    const Ran ran = upgrade(etcd_3_7, through({etcd_3_6}));
+    ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
+    expect_all_run(etcd_3_7, ids);
+}
+
 // etcd 3.7.3 panics on such a log, on one member after another.
 TEST_F(Upgrade, ALogThat35BeganIsNotTakenTo37) {
     const auto ids = form_with(etcd_3_5).member_ids(3);
     ASSERT_EQ(upgrade(etcd_3_6).status, 0);
     expect_all_run(etcd_3_6, ids);
     await_agreed("3.6");
-    const Ran ran = upgrade(etcd_3_7);
+    const Ran ran = upgrade(etcd_3_7, {"--replica", "2"});  // which prepares nothing
     EXPECT_EQ(ran.status, 1);
-    EXPECT_TRUE(has(ran.err, "written a raft snapshot")) << ran.err;
+    EXPECT_TRUE(has(ran.err, "write a raft snapshot")) << ran.err;
     expect_all_run(etcd_3_6, ids);
 }
 
 TEST_F(UpgradeFromOldRelease, An35BelowTheFloorIsRefusedAndGoesThrough3526) {
     const auto ids = form_with(etcd_3_5_old).member_ids(3);
     Ran ran = upgrade(etcd_3_6);
-    EXPECT_EQ(ran.status, 1);
-    EXPECT_TRUE(has(ran.err, "last ran 3.5.23")) << ran.err;
-    EXPECT_TRUE(has(ran.err, "run 3.5.x (>= 3.5.26) on every replica")) << ran.err;
+    EXPECT_EQ(ran.status, 2);
+    EXPECT_TRUE(has(ran.err, "leads through etcd 3.5.x (>= 3.5.26)")) << ran.err;
     expect_all_run(etcd_3_5_old, ids);
-    ran = upgrade(etcd_3_5);
-    EXPECT_EQ(ran.status, 0) << ran.err;
-    expect_all_run(etcd_3_5, ids);
-    ran = upgrade(etcd_3_6);
+    ran = upgrade(etcd_3_6, through({etcd_3_5}));
     EXPECT_EQ(ran.status, 0) << ran.err;
     expect_all_run(etcd_3_6, ids);
 }
@@ -139,8 +171,8 @@ TEST_F(Upgrade, AMinorReleaseIsNotLeftOut) {
     std::string before;
     cluster().await("the release", [&] { return !(before = version_of(0)).empty(); });
     const Ran ran = upgrade(etcd_3_6);
-    EXPECT_EQ(ran.status, 1);
-    EXPECT_TRUE(has(ran.err, "run 3.5.x (>= 3.5.26) on every replica first")) << ran.err;
+    EXPECT_EQ(ran.status, 2);
+    EXPECT_TRUE(has(ran.err, "leads through etcd 3.5.x (>= 3.5.26)")) << ran.err;
     expect_all_run(before, ids);
 }
 
@@ -157,7 +189,7 @@ TEST_F(Upgrade, NewerDataIsNotStartedByAnOlderBinaryAndGoesOnWithItsOwn) {
     const auto parked = await_parked();
     EXPECT_TRUE(has(parked["reason"], "the data was written by etcd 3.6")) << parked;
     EXPECT_TRUE(has(parked["next_step"], "run etcd 3.6 again")) << parked;
-    EXPECT_TRUE(has(parked["next_step"], "etcdctl downgrade enable 3.5")) << parked;
+    EXPECT_TRUE(has(parked["next_step"], "quorate upgrade --etcd 3.5")) << parked;
     for (int i = 0; i < 3; ++i)
         EXPECT_EQ(cluster().etcd_pid(i), 0) << "nothing was started";
     swap_all(etcd_3_6);

@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by a run of suite `mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'space.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -51,7 +51,7 @@ foreach i : range(mutated_sim.length())
 endforeach
 # Facts and rules are compiled together, so the copies replace all of them, even those that no mutant changes.
 core_mutated = static_library('core_mutated', core_copies,
-  '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
+  '../../core/facts/sizes.cpp', '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
   '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
   '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp',
   '../../core/rules/adoption.cpp',

@@ -37,6 +37,7 @@ RC_GTEST_PROP(FoldLaw, WhatIsSeenTwiceAtOneInstantIsSeenOnce, ()) {
     if (std::holds_alternative<EtcdExited>(event.observation)) {
         RC_ASSERT(twice.facts.exits == once.facts.exits + 1);
         twice.facts.exits = once.facts.exits;
+        twice.facts.repeated_exit.times = once.facts.repeated_exit.times;
     }
     // After a sleep nothing counts before the timer has fired, not even what is observed meanwhile.
     if (twice.facts.slept_at == event.at) twice.facts.list_current = once.facts.list_current;

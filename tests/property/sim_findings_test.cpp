@@ -111,6 +111,8 @@ bool commands_heal(World& world) {
         const std::vector<Finding> findings = findings_in(world);
         if (findings.empty()) break;
         const Finding& last = findings.back();
+        // The simulator has no backup of a database that etcd cannot open.
+        if (last.next_step.advice.find("restore a backup") != std::string::npos) return false;
         // No fault is left, so to wait or to read a log is no help.
         if (last.topic < Topic::quorum) break;
         const NextStep& step = last.next_step;

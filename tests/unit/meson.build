@@ -15,13 +15,14 @@ test('core', executable('core_test',
   'core/rules/record_edits_test.cpp', 'core/rules/recovery_plan_test.cpp',
   'core/rules/recovery_table_test.cpp', 'core/lifecycles/membership_change_test.cpp',
   'core/lifecycles/replica_test.cpp', 'core/lifecycles/space_test.cpp', 'core/step_test.cpp',
+  'core/lifecycles/care_test.cpp',
   'core/facts/strength_test.cpp', 'core/lifecycles/version_gate_test.cpp',
   'core/rules/volume_table_test.cpp', 'core/lifecycles/volume_test.cpp',
   'core/lifecycles/migration_test.cpp', 'core/rules/losses_test.cpp',
   'core/rules/deletion_test.cpp', 'core/rules/backup_choice_test.cpp',
   'core/rules/backup_health_test.cpp', 'core/rules/partial_restore_test.cpp',
-  'core/rules/adoption_test.cpp', 'core/rules/slow_disks_test.cpp',
-  include_directories: root, override_options: together, link_with: core_engine, dependencies: gtest_main), suite: ['unit', 'watched'])
+  'core/rules/adoption_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
+  include_directories: root, override_options: together, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
   'core/consensus/servers_test.cpp',

@@ -5,6 +5,8 @@
 #include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/umask.hpp"
+#include "tools/quorate/checkup/check.hpp"
+#include "tools/quorate/checkup/usage.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/restore/prepare.hpp"
@@ -20,6 +22,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_token(program);
     add_scale(program);
     add_status(program, directory_locator);
+    add_check_also_of_any_etcd(program, directory_locator);
+    add_usage_also_of_any_etcd(program, directory_locator);
     add_wait(program, directory_locator);
     add_abort(program, directory_locator);
     add_explain_also_of_files(program, directory_locator);

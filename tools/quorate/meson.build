@@ -27,10 +27,11 @@ quorate_cli = static_library('quorate_cli',
   'clients/programs.cpp', 'clients/session.cpp', 'clients/by_kubectl.cpp', 'clients/on_machine.cpp',
   'verbs/auth.cpp', 'verbs/client.cpp', 'etcd_access.cpp',
   'remote/server.cpp', 'server/install.cpp', 'server/roster.cpp', 'server/start.cpp', 'server/tune.cpp', 'verbs/server.cpp', 'verbs/token.cpp',
+  'checkup/usage.cpp', 'checkup/growth.cpp', 'checkup/check.cpp', 'rollout/release_change.cpp',
   include_directories: root,
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
   link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_api, adapters_journal, adapters_machine, adapters_pki,
-    adapters_process, core, core_wire, replay_lib, incident_lib],
+    adapters_checkup, adapters_process, core, core_wire, replay_lib, incident_lib],
   dependencies: [json, boost, threads],
   override_options: wait_for_others + together)
 

@@ -47,6 +47,7 @@ struct Asked {
     bool pairs = false;
     bool cells = false;
     bool servers = false;
+    bool grows = false;
     std::uint32_t replicas = 0;
     bool trace = false;
     bool story = false;
@@ -74,6 +75,7 @@ std::optional<sim::RunOptions> options_of(const Asked& asked) {
     options.seed = asked.seed;
     options.replicas = asked.replicas;
     if (asked.servers) options.place = sim::PlaceKind::servers;
+    options.grows = asked.grows;
     const auto no = [](const std::string& why) {
         fail(Exit::usage, why);
         return std::nullopt;
@@ -425,6 +427,7 @@ void add_sim_verbs(const Verb& program) {
         of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
         of.add_flag("--servers", asked->servers,
                     "no host keeps the record; the agents agree on it");
+        of.add_flag("--growing", asked->grows, "a client that never compacts writes in every life");
     };
     const auto add_which = [&](const Verb& of) {
         of.add_option("--seed", asked->seed,

@@ -90,12 +90,13 @@ Result<void> damage_wal(const fs::path& directory, sim::Damage kind) {
     return {};
 }
 
-Result<void> change_value(const fs::path& db, const std::string& value) {
+// In every copy of the value, flips a bit of the byte that is `before` bytes in front of it.
+Result<void> flip_bit(const fs::path& db, const std::string& value, std::size_t before, char bit) {
     const std::string bytes = read(db);
     bool any = false;
     for (std::size_t at = bytes.find(value); at != std::string::npos;
          at = bytes.find(value, at + 1)) {
-        overwrite(db, at, std::string(1, static_cast<char>(value[0] ^ 0x01)));
+        overwrite(db, at - before, std::string(1, static_cast<char>(bytes[at - before] ^ bit)));
         any = true;
     }
     if (!any) return refused("does not contain the value", db);
@@ -164,7 +165,9 @@ Result<void> damage_files(const fs::path& data, sim::Damage kind, const std::str
             fs::remove_all(wal, error);
             break;
         case sim::Damage::db_value:
-            return change_value(snap / "db", value);
+            return flip_bit(snap / "db", value, 0, 0x01);
+        case sim::Damage::db_record:  // the wire type in the tag before the value and its length
+            return flip_bit(snap / "db", value, 2, 0x04);
         case sim::Damage::db_half:
             cut_to_half(snap / "db", error);
             break;

@@ -55,6 +55,7 @@ std::string in_whole_seconds(Span span) {
 }  // namespace
 
 struct Health::Findings {
+    std::optional<Bytes> disk_free;
     Instant began;  // wall time
     std::uint64_t round = 0;
     std::filesystem::path missing;
@@ -123,6 +124,9 @@ void Health::check(const State& state) {
             found.write_error = try_to_write(member / "wal");
             if (has_served && found.missing.empty() && found.write_error == 0)
                 found.sync_time = clock::since_boot() - before;
+            std::error_code error;
+            const std::filesystem::space_info space = std::filesystem::space(member, error);
+            if (!error) found.disk_free = Bytes{space.available};
             found.read = members_.client(config_.self)->read_as_new_client(connection_deadline);
             if (!std::holds_alternative<Done>(*found.read))
                 found.files = process::open_files_of(pid);
@@ -137,6 +141,7 @@ void Health::check(const State& state) {
 }
 
 void Health::checked(const Findings& found) {
+    if (found.disk_free) disk_free_ = found.disk_free;
     bool own_serves = false;
     bool other_serves = false;
     for (const auto& [ordinal, status] : prober_.latest())

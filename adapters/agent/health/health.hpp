@@ -41,6 +41,7 @@ class Health {
     // The median duration of the last test writes; 0 before the first.
     Span sync_time_so_far() const;
     std::optional<Span> sync_time() const;  // nullopt: there are too few of them yet
+    std::optional<Bytes> disk_free() const { return disk_free_; }  // at the last full check
 
   private:
     struct Findings;
@@ -77,7 +78,8 @@ class Health {
     std::optional<Finding> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     Run run_;
-    std::vector<Span> sync_times_;    // the oldest first
+    std::vector<Span> sync_times_;  // the oldest first
+    std::optional<Bytes> disk_free_;
     std::uint64_t round_ = 0;         // counts the calls of check_anew()
     std::uint64_t passed_round_ = 0;  // in which the last full check began that found nothing
     // How long the present check has taken. Counted in ticks, so that a machine that was suspended

@@ -29,6 +29,7 @@ class ReplicaHealth {
     MemberStatus own_status() const;
     Span sync_time_so_far() const { return health_.sync_time_so_far(); }
     std::optional<Span> sync_time() const { return health_.sync_time(); }
+    std::optional<Bytes> disk_free() const { return health_.disk_free(); }
     // `etcd_trusts`: fingerprints of the CAs that etcd was started with. No advice: no warning.
     NextStep certificate_warning(const State& state,
                                  const std::vector<std::string>& etcd_trusts) const;

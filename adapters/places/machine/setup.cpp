@@ -54,6 +54,30 @@ Result<void> check_quota_is_named_once(const Assignments& given, const agent::Ch
                    "etcd_arguments");
 }
 
+Result<void> check_quota_fits_disk(const agent::Choices& before, const agent::Choices& after,
+                                   std::filesystem::path data) {
+    const auto named = [](const agent::Choices& choices) {
+        return agent::named_quota(agent::extra_arguments_of(choices)).value_or(0);
+    };
+    if (named(after) <= std::max<std::int64_t>(0, named(before))) return {};
+    while (!present(data) && data.has_relative_path())
+        data = data.parent_path();
+    std::error_code error;
+    Bytes disk{std::filesystem::space(data.empty() ? "." : data, error).capacity};
+    // The directory of a member may be a disk of its own.
+    std::error_code absent;
+    for (const auto& entry : std::filesystem::directory_iterator(data, absent))
+        if (const auto own = std::filesystem::space(entry.path() / "etcd", absent); !absent)
+            disk = std::max(disk, Bytes{own.capacity});
+    const Bytes quota{static_cast<std::uint64_t>(named(after))};
+    if (error || quota.value <= disk.value / 2) return {};
+    return refused(to_text(quota) + " does not fit the disk of " + data.string() + ", which has " +
+                       std::to_string(disk.value >> 20) +
+                       " MiB; a defragmentation needs the database twice, so choose at most " +
+                       std::to_string(disk.value >> 21) + "MiB, or use a larger disk",
+                   "quota");
+}
+
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
     auto content = read_file(file);
     if (!content) return tl::unexpected(content.error());

@@ -36,6 +36,10 @@ Result<void> check_choices(const agent::Choices& choices);
 // Refused: these new assignments name a quota in etcd_arguments, which the setting `quota` of
 // `choices` would override.
 Result<void> check_quota_is_named_once(const Assignments& given, const agent::Choices& choices);
+// Refused: `after` names a larger quota than `before`, and the disk that holds or will hold the
+// cluster directory `data` is not twice as large. It would be full before etcd raises its alarm.
+Result<void> check_quota_fits_disk(const agent::Choices& before, const agent::Choices& after,
+                                   std::filesystem::path data);
 
 // The content of the file. `file` names it in a refusal.
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file);

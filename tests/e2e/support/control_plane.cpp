@@ -61,12 +61,17 @@ void ControlPlane::start_api_server(const std::vector<std::string>& store) {
                                  text_of(dir_ / "apiserver.log", 3'000));
 }
 
-void ControlPlane::start_api_server(const Cluster& cluster) {
+void ControlPlane::start_api_server(const Cluster& cluster, std::vector<std::string> more) {
     const fs::path pki = cluster.layout().pki();
-    start_api_server({"--etcd-servers=https://127.0.0.1:" + std::to_string(cluster.client_port(0)),
-                      "--etcd-cafile=" + (pki / "ca.crt").string(),
-                      "--etcd-certfile=" + (pki / "client.crt").string(),
-                      "--etcd-keyfile=" + (pki / "client.key").string()});
+    std::string servers;
+    for (const auto& [replica, entry] : cluster.record().replicas)
+        servers += (servers.empty() ? "https://127.0.0.1:" : ",https://127.0.0.1:") +
+                   std::to_string(cluster.client_port(static_cast<int>(replica.value)));
+    more.insert(more.end(),
+                {"--etcd-servers=" + servers, "--etcd-cafile=" + (pki / "ca.crt").string(),
+                 "--etcd-certfile=" + (pki / "client.crt").string(),
+                 "--etcd-keyfile=" + (pki / "client.key").string()});
+    start_api_server(more);
 }
 
 void ControlPlane::start_controllers(const std::string& names) {

@@ -21,7 +21,7 @@ class ControlPlane {
 
     // Starts the API server anew and returns when it is ready. `store`: its arguments.
     void start_api_server(const std::vector<std::string>& store);
-    void start_api_server(const Cluster& cluster);
+    void start_api_server(const Cluster& cluster, std::vector<std::string> more = {});
     void kill_api_server() { server_.kill(); }
     // `names`: as for the flag --controllers of kube-controller-manager.
     void start_controllers(const std::string& names = "deployment,replicaset,serviceaccount");

@@ -339,6 +339,26 @@ spec:
             description: |-
               Quorate: keeps working on the change
               next step: see what Quorate is waiting for: kubectl quorate status q --namespace ns
+        - alert: QuorateDatabaseFillsUp
+          expr: min(quorate_database_full_in_seconds{namespace="ns", job="q-headless"}) < 3 * 86400
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "cluster ns/q, for at least 30m: live data will reach the quota or fill a volume within 3 days"
+            description: |-
+              Quorate: cannot free live data; etcd will refuse writes
+              next step: see what grows: kubectl quorate usage q --namespace ns
+        - alert: QuorateDatabaseNearlyFull
+          expr: max(quorate_quota_used_ratio{namespace="ns", job="q-headless"}) > 0.85
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "cluster ns/q, for at least 15m: more than 85 % of the quota is in use"
+            description: |-
+              Quorate: compacts and defragments when the database is full; that frees no live data
+              next step: see what takes the space: kubectl quorate usage q --namespace ns
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{namespace="ns", job="q-headless"}[15m]) > 3
           labels:

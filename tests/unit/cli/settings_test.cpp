@@ -79,6 +79,8 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
                                   : key.key == "snapshot_count"    ? "77"
                                   : key.key == "journal_bytes_max" ? "3MiB"
                                   : key.key == "quota"             ? "4GiB"
+                                  : key.key == "slowest_rate"      ? "3MiB"
+                                  : key.key == "compaction"        ? "off"
                                   : key.key == "peers_over"        ? "tcp"
                                   : key.key == "backup_store"      ? "file:///backup"
                                                                    : "777ms";

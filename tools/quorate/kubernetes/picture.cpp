@@ -133,7 +133,7 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
     return render_table(rows);
 }
 
-std::string render_verdict(const Picture& picture) {
+std::string render_verdict(const Picture& picture, const std::string& growth) {
     const agent::ClusterStatus& status = picture.status;
     const auto ready = std::ranges::count(status.members, true, &agent::MemberReport::ready);
     std::string text = text_field(picture.statefulset, "/metadata/name");
@@ -144,7 +144,7 @@ std::string render_verdict(const Picture& picture) {
                 number_or_dash(status.desired) + " ready, epoch " + number_or_dash(status.epoch) +
                 ", record " + number_or_dash(status.record_revision) + "\n";
     text += render_operation(status);
-    text += render_quota(status.members);
+    text += render_space(status) + growth;
     text += render_backup(status);
     text += render_unresolved(status.members);
     text += render_troubles(status);

@@ -31,6 +31,6 @@ enum class Width { normal, wide };
 // One line for each replica, with ages as of `now` (seconds since 1970).
 std::string render_replicas(const Picture& picture, Width width, std::int64_t now);
 // The state of the cluster, why it is parked and the next step, and the pods that did not answer.
-std::string render_verdict(const Picture& picture);
+std::string render_verdict(const Picture& picture, const std::string& growth = {});
 
 }  // namespace quorate::cli::kubectl

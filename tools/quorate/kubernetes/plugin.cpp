@@ -2,6 +2,8 @@
 
 #include <filesystem>
 
+#include "tools/quorate/checkup/check.hpp"
+#include "tools/quorate/checkup/usage.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -14,6 +16,8 @@ bool is_plugin(const char* program) {
 
 void add_verbs(const Verb& program) {
     add_status(program, kubectl_locator);
+    add_check(program, kubectl_locator);
+    add_usage(program, kubectl_locator);
     add_wait(program, kubectl_locator);
     add_abort(program, kubectl_locator);
     add_members(program);
@@ -31,8 +35,7 @@ void add_verbs(const Verb& program) {
     add_certificates(program, kubectl_locator);
     add_client(program, kubectl_locator);
     add_auth(program, kubectl_locator);
-    program.add_verb("upgrade", "names the helm command that changes the image")
-        .passes_on([](const auto&) { return fail(Exit::usage, upgrade_with_helm); });
+    add_helm_upgrade(program, kubectl_locator);
     program.add_verb("set", "names the helm command that changes a setting")
         .passes_on([](const auto&) { return fail(Exit::usage, set_with_helm); });
     add_version(program);

@@ -210,6 +210,43 @@ std::string render_quota(const MemberReports& members) {
     return text;
 }
 
+std::string render_compactor(const MemberReports& members) {
+    for (const MemberReport& member : members)
+        switch (member.agent ? member.agent->compacted_by : Compactor::unknown) {
+            case Compactor::kube_apiserver:
+                return "history: compacted by kube-apiserver\n";
+            case Compactor::etcd:
+                return "history: compacted by etcd (--auto-compaction-retention)\n";
+            case Compactor::quorate:
+                return "history: compacted by Quorate when it nears the quota\n";
+            case Compactor::none:
+                return "history: Quorate compacts only after etcd has refused writes\n";
+            case Compactor::unknown:
+                break;
+        }
+    return {};
+}
+
+std::string render_forecast(const agent::ClusterStatus& status) {
+    const MemberReport* first = nullptr;
+    for (const MemberReport& member : status.members)
+        if (member.agent && member.agent->forecast &&
+            (first == nullptr || member.agent->forecast->full_in < first->agent->forecast->full_in))
+            first = &member;
+    if (first == nullptr) return {};
+    const SpaceForecast& forecast = *first->agent->forecast;
+    return "forecast: live data grows by " + render_size(forecast.per_day.value) + " a day and " +
+           (forecast.is_disk ? "fills the disk of " + first->name : "reaches the quota") + " in " +
+           kubectl::age_text(forecast.full_in) + "; delete keys (" +
+           command_line(status.prompt, agent::verb_action({"usage"})) + " shows what grows) or " +
+           (forecast.is_disk ? "enlarge the disk" : "raise the quota") + "\n";
+}
+
+std::string render_space(const agent::ClusterStatus& status) {
+    return render_quota(status.members) + render_compactor(status.members) +
+           render_forecast(status);
+}
+
 std::string render_others(const std::vector<agent::OtherMember>& others) {
     std::string text;
     for (const agent::OtherMember& other : others)
@@ -268,7 +305,8 @@ bool any_control_plane(const MemberReports& members) {
     });
 }
 
-std::string render_status(const agent::ClusterStatus& status, Colour colour) {
+std::string render_status(const agent::ClusterStatus& status, Colour colour,
+                          const std::string& growth) {
     std::string text = "phase " + phase_painted(status.phase, colour) + "   desired " +
                        number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
                        "   record " + number_or_dash(status.record_revision) + "   authority " +
@@ -276,7 +314,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour) {
                        or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
     text += member_table(status.members, status.prompt.is_on_server);
     text += render_operation(status);
-    text += render_quota(status.members);
+    text += render_space(status) + growth;
     text += render_others(status.other_members);
     text += render_unresolved(status.members);
     text += render_troubles(status);

@@ -13,7 +13,9 @@ enum class Colour { none, ansi };
 using agent::MemberReports;
 
 // A heading, a table with one line for each member, the operation, and last the problems.
-std::string render_status(const agent::ClusterStatus& status, Colour colour);
+// `growth`: a line that follows the forecast.
+std::string render_status(const agent::ClusterStatus& status, Colour colour,
+                          const std::string& growth = {});
 
 // The running operation with the way to cancel it, or the last one if it has failed; else empty.
 std::string render_operation(const agent::ClusterStatus& status);
@@ -27,6 +29,8 @@ std::string render_backup(const agent::ClusterStatus& status);
 
 // One line about the member that is closest to its quota; empty: none reports one.
 std::string render_quota(const MemberReports& members);
+// That line, what compacts the history, and the forecast, as far as they are reported.
+std::string render_space(const agent::ClusterStatus& status);
 
 // A line that names the replicas whose DNS names do not resolve for others; empty: none.
 std::string render_unresolved(const MemberReports& members);

@@ -12,6 +12,7 @@
 #include "adapters/journal/export.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "tools/quorate/checkup/growth.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
@@ -117,8 +118,8 @@ Exit KubectlRemote::print_status(const OutputFormat& format) {
     const kubectl::Picture seen = whole_picture(cluster_);
     if (!printed(format, json_of(seen))) {
         const auto width = format.name == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
-        std::cout << render_replicas(seen, width, std::time(nullptr)) << render_verdict(seen)
-                  << std::flush;
+        std::cout << render_replicas(seen, width, std::time(nullptr))
+                  << render_verdict(seen, describe_growth(*this, seen.status)) << std::flush;
     }
     const auto answers = [](const kubectl::PodReport& pod) { return pod.silent_because.empty(); };
     // A paused cluster has no pods.

@@ -10,6 +10,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/process/log_file.hpp"
 #include "adapters/status/status_json.hpp"
+#include "tools/quorate/checkup/growth.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/output.hpp"
@@ -156,7 +157,8 @@ Exit LocalRemote::print_status(const OutputFormat& format) {
     nlohmann::json json = json_of(*seen);
     json.emplace("migration", json_of(migration));
     if (printed(format, json)) return Exit::ok;
-    std::cout << render_status(*seen, Colour::none) << render(migration) << std::flush;
+    std::cout << render_status(*seen, Colour::none, describe_growth(*this, *seen))
+              << render(migration) << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = machine::read_desired(layout_.desired()); !desired)
         warn(text_of(desired.error()));

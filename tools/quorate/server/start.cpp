@@ -200,7 +200,8 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
                     "first of five ports, the same on all servers; default: 2379")
         .in_range(1U, 65'531U);
     verb.add_option("--etcd", options.etcd,
-                    "etcd binary; default: etcd from PATH, or else the bundled etcd");
+                    "etcd binary, or a bundled release such as 3.7; default: the bundled 3.6, or "
+                    "else etcd from PATH");
     verb.add_option("--set", arguments.settings,
                     "a setting of the cluster as KEY=VALUE; repeatable; a server that joins "
                     "inherits them")

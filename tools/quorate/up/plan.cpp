@@ -191,6 +191,8 @@ Result<void> plan_settings(const UpArguments& arguments,
     setup.choices = QUORATE_TRY(choices_of(setup.assigned, plan.layout));
     QUORATE_TRY(machine::check_quota_is_named_once(*machine::parse_assignments(arguments.set),
                                                    setup.choices));
+    QUORATE_TRY(machine::check_quota_fits_disk(before ? before->choices : agent::Choices{},
+                                               setup.choices, plan.layout.root()));
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(setup.assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
     plan.backup = QUORATE_TRY(settle_backup(arguments.backup, plan.layout, before, setup.choices));
@@ -205,7 +207,8 @@ Result<void> plan_settings(const UpArguments& arguments,
 
 // Uses the same etcd as last time while that exists: data must never go back to an older one.
 Result<void> plan_etcd(const UpArguments& arguments, const std::optional<machine::Setup>& before,
-                       machine::Setup& setup) {
+                       UpPlan& plan) {
+    machine::Setup& setup = plan.setup;
     const bool keeps_etcd = arguments.etcd.empty() && before;
     const std::string named = keeps_etcd && std::filesystem::exists(before->etcd)
                                   ? before->etcd.string()
@@ -213,6 +216,7 @@ Result<void> plan_etcd(const UpArguments& arguments, const std::optional<machine
     const auto etcd = QUORATE_TRY(process::find_etcd(named));
     QUORATE_TRY(try_arguments(etcd, setup.choices.etcd_arguments));
     setup.etcd = etcd.path;
+    plan.etcd_version = etcd.version;
     if (keeps_etcd) setup.etcd_of = before->etcd_of;
     return {};
 }
@@ -229,7 +233,7 @@ Result<UpPlan> plan_up(const UpArguments& arguments) {
     QUORATE_TRY(plan_settings(arguments, before, plan));
     use_remembered_variables(plan.layout, arguments.from.place);
     plan.desired = QUORATE_TRY(desired_of(arguments, plan.layout));
-    QUORATE_TRY(plan_etcd(arguments, before, plan.setup));
+    QUORATE_TRY(plan_etcd(arguments, before, plan));
     if (before) QUORATE_TRY(check_beside_rollout(plan, *before));
     QUORATE_TRY(check_space(plan.layout, plan.desired.replicas));
     QUORATE_TRY(check_beginning(arguments, plan));

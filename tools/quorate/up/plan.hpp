@@ -38,6 +38,7 @@ struct UpPlan {
     Desired desired;
     machine::Assignments assigned_before = {};
     machine::BackupPlan backup = {};
+    Version etcd_version = {};  // of `setup.etcd`
 };
 
 // Makes all checks that are possible while another `up` may still run in the directory.

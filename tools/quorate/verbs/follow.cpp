@@ -246,7 +246,7 @@ void add_follow(const Verb& snapshot) {
     verb.add_option("--drill", arguments->drill,
                     "when to test-restore the newest snapshot, in the format of --schedule; needs "
                     "free space of twice the database size; not with --encrypt-to");
-    verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: etcd from PATH")
+    verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: as for up")
         .needs("--drill");
     add_give_up(verb, arguments->give_up).needs("--endpoint");
     verb.runs([arguments] { return follow(*arguments); });

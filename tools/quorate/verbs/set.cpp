@@ -117,6 +117,7 @@ Result<machine::Setup> check_change(const SetArguments& arguments, const machine
                                     const machine::SetupChange& change) {
     const machine::Setup after = QUORATE_TRY(with_change(before, change));
     QUORATE_TRY(machine::check_quota_is_named_once(change.values, after.choices));
+    QUORATE_TRY(machine::check_quota_fits_disk(before.choices, after.choices, layout.root()));
     if (after.choices.peers_over != before.choices.peers_over)
         return refused(
             "cannot change while the cluster runs, because restarted agents could not reach the "

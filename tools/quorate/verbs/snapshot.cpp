@@ -300,7 +300,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     const Verb verified =
         add("verify", "verifies a snapshot by restoring it into a temporary etcd");
     verified.add_option("name", arguments->source.name, "snapshot name; default: the newest");
-    verified.add_option("--etcd", arguments->etcd, "etcd binary; default: etcd from PATH");
+    verified.add_option("--etcd", arguments->etcd, "etcd binary; default: as for up");
     add_choice_options(verified, arguments->source);
     runs(verified, verify, [](const auto& a) { return named("verify", a); });
 

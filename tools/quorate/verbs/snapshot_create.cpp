@@ -146,7 +146,7 @@ void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
     verb.add_option("--data", arguments->data,
                     "data directory of a stopped member, or DIR/replica-K")
         .excludes({"--endpoint"});
-    verb.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: etcd from PATH")
+    verb.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: as for up")
         .needs("--data");
     add_give_up(verb, arguments->give_up);
     add_new_snapshot(verb, *arguments);

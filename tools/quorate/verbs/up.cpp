@@ -21,6 +21,7 @@
 #include "adapters/places/machine/supervisor.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
@@ -211,6 +212,8 @@ Exit settle_without_snapshot(const UpArguments& arguments, const UpPlan& plan) {
 }
 
 void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
+    std::cout << "using etcd " << to_text(plan.etcd_version) << " (" << plan.setup.etcd.string()
+              << ")" << std::endl;
     if (plan.backup.is_changed) std::cout << render(plan.backup, plan.layout) << std::flush;
     warn_of_even_count(plan.desired.replicas);
     print_kept_settings(arguments, plan.setup.assigned);
@@ -260,7 +263,8 @@ void add_up(const Verb& program) {
         .show_default();
     verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
     verb.add_option("--etcd", arguments->etcd,
-                    "etcd binary; default: etcd from PATH, or else the bundled etcd");
+                    "etcd binary, or a bundled release such as 3.7; default: the bundled 3.6, or "
+                    "else etcd from PATH");
     verb.add_option("--port-base", arguments->port_base, "first port of replica 0; default: 2379");
     verb.add_option("--from", arguments->from.place,
                     "create the cluster from this snapshot store or snapshot file");

@@ -1,6 +1,9 @@
-// quorate upgrade: asks the agents for a rolling restart with another etcd. Each agent decides
-// whether that etcd may start on its volume. If one refuses, all go back to their former etcd, so a
-// refusal costs only restarts.
+// quorate upgrade: asks the agents for one rolling restart for each release on the way to another
+// etcd. Each agent decides whether that etcd may start on its volume. If one refuses, all go back
+// to their former etcd, so a refusal costs only restarts.
+#include <algorithm>
+#include <iostream>
+
 #include "adapters/machine/desired.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -8,42 +11,140 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/rollout/release_change.hpp"
 #include "tools/quorate/rollout/request.hpp"
-#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
 
+using process::EtcdBinary;
+
 struct UpgradeArguments {
     std::string dir = default_dir();
     std::string etcd;
+    std::vector<std::string> through;
     std::optional<std::uint32_t> replica;
+    bool only_plans = false;
     std::string timeout = "5m";
 };
 
-Result<RolloutRequest> plan_upgrade(const UpgradeArguments& arguments,
-                                    const machine::Layout& layout) {
-    if (arguments.etcd.empty() && !is_server(layout))
-        return refused("is required: name the etcd binary to switch to", "--etcd");
-    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
-    const bool switches = !arguments.etcd.empty();
-    const process::EtcdBinary etcd =
-        QUORATE_TRY(process::find_etcd(switches ? arguments.etcd : setup.etcd.string()));
-    QUORATE_TRY(try_arguments(etcd, setup.choices.etcd_arguments));
-    RolloutRequest request{new_operation_id(), "upgrade", {.etcd = switches ? etcd.path : ""}};
-    if (arguments.replica) {
-        const std::string replica = std::to_string(*arguments.replica);
-        const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
-        if (desired && !desired->includes(Ordinal{*arguments.replica}))
-            return refused(replica + " is out of range; the desired replica count is " +
-                               std::to_string(desired->size()),
-                           "--replica");
-        request.change.only = Ordinal{*arguments.replica};
-        request.title += " of replica " + replica;
+// One run of `quorate upgrade` on a machine or a server.
+class Upgrade {
+  public:
+    Upgrade(const UpgradeArguments& arguments, MachineRemote& target, Span timeout)
+        : arguments_(arguments), target_(target), timeout_(timeout) {}
+
+    Exit run() {
+        if (auto found = find_binaries(); !found) return fail(Exit::usage, found.error());
+        if (arguments_.etcd.empty() || arguments_.replica) return restart_once();
+        if (const auto exit = watch_earlier_step()) return *exit;
+        const auto status = target_.status();
+        const std::vector<Version> running =
+            status ? running_releases(*status) : std::vector<Version>();
+        if (running.empty()) return restart_once();
+        std::vector<Version> available;
+        for (const EtcdBinary& etcd : binaries_)
+            available.push_back(etcd.version);
+        const UpgradePath path = upgrade_path(running, wanted().version, available);
+        if (path.steps.empty()) return fail(Exit::usage, path.refusal + "; nothing was changed");
+        for (const Version step : path.steps)
+            if (auto fits = try_arguments(binary_of(step), etcd_arguments_); !fits)
+                return fail(Exit::usage, fits.error());
+        print_plan(path);
+        return arguments_.only_plans ? Exit::ok : follow(path);
     }
-    request.title += switches ? " to etcd " + to_text(etcd.version) : " to the installed etcd";
-    return request;
-}
+
+  private:
+    const EtcdBinary& wanted() const { return binaries_.front(); }
+    const EtcdBinary& binary_of(Version release) const {
+        return *std::ranges::find(binaries_, release, &EtcdBinary::version);
+    }
+
+    Result<void> find_binaries() {
+        if (arguments_.etcd.empty() && !is_server(target_.layout()))
+            return refused("is required: name the etcd to switch to", "--etcd");
+        const machine::Setup setup = QUORATE_TRY(kept_setup(target_.layout()));
+        etcd_arguments_ = setup.choices.etcd_arguments;
+        const std::string named = arguments_.etcd.empty() ? setup.etcd.string() : arguments_.etcd;
+        binaries_.push_back(QUORATE_TRY(process::find_etcd(named)));
+        for (const std::string& path : arguments_.through)
+            binaries_.push_back(QUORATE_TRY(process::find_etcd(path)));
+        std::ranges::copy(process::bundled_etcds(), std::back_inserter(binaries_));
+        QUORATE_TRY(try_arguments(wanted(), etcd_arguments_));
+        if (!arguments_.replica) return {};
+        const auto desired = QUORATE_TRY(machine::read_desired(target_.layout().desired()));
+        if (!desired || desired->includes(Ordinal{*arguments_.replica})) return {};
+        return refused(std::to_string(*arguments_.replica) +
+                           " is out of range; the desired replica count is " +
+                           std::to_string(desired->size()),
+                       "--replica");
+    }
+
+    RolloutRequest request_for(const EtcdBinary& etcd, bool goes_back) const {
+        const bool switches = !arguments_.etcd.empty();
+        RolloutRequest request{new_operation_id(),
+                               goes_back ? "downgrade" : "upgrade",
+                               {.etcd = switches ? etcd.path : ""}};
+        if (arguments_.replica) {
+            request.change.only = Ordinal{*arguments_.replica};
+            request.title += " of replica " + std::to_string(*arguments_.replica);
+        }
+        request.title += switches ? " to etcd " + to_text(etcd.version) : " to the installed etcd";
+        return request;
+    }
+
+    Exit restart_once() {
+        const RolloutRequest request = request_for(wanted(), false);
+        if (!arguments_.only_plans) return roll_out(target_, request, timeout_);
+        std::cout << "step 1 of 1: " << request.title << std::endl;
+        return Exit::ok;
+    }
+
+    // The step of a command that has ended goes on by itself. nullopt: there is more to do.
+    std::optional<Exit> watch_earlier_step() {
+        const auto running = unfinished_rollout(target_.layout());
+        if (!running || running->stage == OperationStage::reverting) return std::nullopt;
+        const auto change = read_generation(target_.layout(), running->id);
+        if (arguments_.only_plans || !change || change->only ||
+            std::ranges::count(binaries_, change->etcd, &EtcdBinary::path) == 0)
+            return refuse_beside(target_, *running);
+        const Exit exit = watch_operation(target_, running->id, timeout_);
+        if (exit != Exit::ok || change->etcd == wanted().path) return exit;
+        return std::nullopt;
+    }
+
+    void print_plan(const UpgradePath& path) const {
+        for (std::size_t i = 0; i < path.steps.size(); ++i) {
+            const EtcdBinary& etcd = binary_of(path.steps[i]);
+            std::cout << "step " << i + 1 << " of " << path.steps.size() << ": "
+                      << request_for(etcd, path.goes_back).title << " (" << etcd.path.string()
+                      << ")" << std::endl;
+        }
+    }
+
+    Exit follow(UpgradePath path) {
+        for (; !path.steps.empty(); path.steps.erase(path.steps.begin())) {
+            const auto status = target_.status();
+            if (!status) return target_.print_failure(status.error());
+            if (auto ready = prepare_first_step(target_, *status, path, timeout_); !ready)
+                return target_.print_failure(ready.error());
+            const Version step = path.steps.front();
+            const Exit exit =
+                roll_out(target_, request_for(binary_of(step), path.goes_back), timeout_);
+            if (path.goes_back && (exit == Exit::failed || exit == Exit::cancelled))
+                cancel_downgrade(target_, minor_after(step));
+            if (exit != Exit::ok) return exit;
+        }
+        return Exit::ok;
+    }
+
+    const UpgradeArguments& arguments_;
+    MachineRemote& target_;
+    Span timeout_;
+    std::vector<EtcdBinary> binaries_;  // the wanted one, then those that may be used on the way
+    std::vector<std::string> etcd_arguments_;
+};
 
 Exit upgrade(const UpgradeArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
@@ -53,9 +154,48 @@ Exit upgrade(const UpgradeArguments& arguments) {
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
     if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    const auto request = plan_upgrade(arguments, layout);
-    if (!request) return fail(Exit::usage, request.error());
-    return roll_out(*machine_remote(layout), *request, *timeout);
+    return Upgrade(arguments, *machine_remote(layout), *timeout).run();
+}
+
+struct HelmUpgradeArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+    std::string release;
+};
+
+// The pods' etcd is a value of the chart, which Helm would set back. So this only prepares a step.
+Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
+    constexpr std::uint32_t newest_patch = 999;  // the image has one that the agents accept
+    Version wanted = parse_version(arguments.release);
+    if (minor_text(wanted) != arguments.release) return fail(Exit::usage, upgrade_with_helm);
+    wanted.patch = newest_patch;
+    const auto target = find_remote(arguments, Needs::agents);
+    if (!target) return target.error();
+    const auto status = target->status();
+    if (!status) return target->print_failure(status.error());
+    const std::vector<Version> running = running_releases(*status);
+    if (status->phase != agent::Phase::steady || running.empty())
+        return fail(Exit::refused, "the cluster is not steady; see " + target->command("status"));
+    const std::vector<Version> in_image{
+        {3, 5, newest_patch}, {3, 6, newest_patch}, {3, 7, newest_patch}};
+    if (std::ranges::count(in_image, wanted) == 0)
+        return fail(Exit::usage, "--etcd " + arguments.release + ": use 3.5, 3.6 or 3.7");
+    const UpgradePath path = upgrade_path(running, wanted, in_image);
+    if (path.steps.empty()) return fail(Exit::usage, path.refusal + "; nothing was changed");
+    if (auto ready = prepare_first_step(*target, *status, path, minutes(5)); !ready)
+        return target->print_failure(ready.error());
+    if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
+        std::cout << "every replica runs etcd " << arguments.release << std::endl;
+        return Exit::ok;
+    }
+    for (std::size_t i = 0; i < path.steps.size(); ++i)
+        std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
+                  << minor_text(path.steps[i]) << "\n";
+    std::cout << "the cluster is ready for step 1; run: helm upgrade RELEASE CHART --reuse-values "
+                 "--set-string quorate.etcd="
+              << minor_text(path.steps.front())
+              << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
+              << std::endl;
+    return Exit::ok;
 }
 
 }  // namespace
@@ -63,14 +203,26 @@ Exit upgrade(const UpgradeArguments& arguments) {
 void add_upgrade(const Verb& program) {
     auto arguments = std::make_shared<UpgradeArguments>();
     const Verb verb =
-        program.add_verb("upgrade", "switches to another etcd binary, one replica at a time");
+        program.add_verb("upgrade", "switches to another etcd, one replica at a time");
     verb.add_option("--etcd", arguments->etcd,
-                    "etcd binary to switch to; on servers it may be left out, and each restarts "
-                    "with the one that it has now");
+                    "etcd binary to switch to, or a bundled release such as 3.7; on servers it may "
+                    "be left out, and each restarts with the one that it has now");
+    verb.add_option("--through", arguments->through,
+                    "etcd binary of a release on the way that is not bundled; repeatable");
+    verb.add_flag("--plan", arguments->only_plans, "print the steps and change nothing");
     verb.add_option("--replica", arguments->replica, "upgrade only this replica");
     verb.add_option("--timeout", arguments->timeout, "how long to watch each step").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.runs([arguments] { return upgrade(*arguments); });
+}
+
+void add_helm_upgrade(const Verb& program, NewLocator new_locator) {
+    auto arguments = std::make_shared<HelmUpgradeArguments>(new_locator);
+    const Verb verb = program.add_verb(
+        "upgrade", "prepares etcd for another minor release, and names the helm command");
+    arguments->locator->add_options(verb);
+    verb.add_option("--etcd", arguments->release, "minor release to go to, such as 3.7");
+    verb.runs([arguments] { return prepare_helm_upgrade(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -53,10 +53,13 @@ void add_migrate_back(const Verb& migrate);
 void add_upgrade(const Verb& program);
 void add_set(const Verb& program);
 
-// What replaces the last two in Kubernetes.
+void add_helm_upgrade(const Verb& program, NewLocator new_locator);
+
+// What replaces `upgrade` and `set` in Kubernetes.
 inline constexpr const char* upgrade_with_helm =
     "in Kubernetes, change the image: helm upgrade RELEASE CHART --reuse-values --set "
-    "quorate.image.tag=TAG";
+    "quorate.image.tag=TAG; for another minor release of etcd, run kubectl quorate upgrade --etcd "
+    "3.7";
 inline constexpr const char* set_with_helm =
     "in Kubernetes, settings are values of the chart: helm upgrade RELEASE CHART --reuse-values "
     "--set quorate.settings.KEY=VALUE; for a larger quota, run kubectl quorate resize --storage "

@@ -85,6 +85,26 @@ spec:
             description: |-
               Quorate: keeps working on the change
               next step: see what Quorate is waiting for: kubectl quorate status {{ $target }}
+        - alert: QuorateDatabaseFillsUp
+          expr: min(quorate_database_full_in_seconds{ {{- $of -}} }) < 3 * 86400
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $cluster }}, for at least 30m: live data will reach the quota or fill a volume within 3 days"
+            description: |-
+              Quorate: cannot free live data; etcd will refuse writes
+              next step: see what grows: kubectl quorate usage {{ $target }}
+        - alert: QuorateDatabaseNearlyFull
+          expr: max(quorate_quota_used_ratio{ {{- $of -}} }) > 0.85
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $cluster }}, for at least 15m: more than 85 % of the quota is in use"
+            description: |-
+              Quorate: compacts and defragments when the database is full; that frees no live data
+              next step: see what takes the space: kubectl quorate usage {{ $target }}
         - alert: QuorateEtcdKeepsExiting
           expr: changes(quorate_etcd_exits{ {{- $of -}} }[15m]) > 3
           labels:

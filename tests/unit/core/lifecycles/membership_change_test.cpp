@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/facts/evidence.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::change {
@@ -267,7 +268,12 @@ void too_long_ago(State& state) {
     state.now = now + state.facts.settings.policy.probe_period + microseconds(1);
 }
 void before_the_learner_reached_the_goal(State& state) { state.change.goal = Revision{491}; }
-void before_the_goal_was_known(State& state) { state.change.goal = Revision{}; }
+void before_the_goal_was_known(State& state) {
+    state.facts.space.largest_file = Bytes{1 << 30};
+    state.change.goal = Revision{};
+    state.facts.content->hashes[Ordinal{0}].revision.value =
+        state.facts.content->revision.value + 1;
+}
 
 TEST(MembershipChange, ALearnerIsPromotedOnlyForAComparisonThatProvesItsContent) {
     for (const auto compared : {after_another_compaction, without_the_leader,
@@ -277,6 +283,26 @@ TEST(MembershipChange, ALearnerIsPromotedOnlyForAComparisonThatProvesItsContent)
         compared(state);
         EXPECT_EQ("H15 CompareContent -> catching_up", moved(turn_membership_change(state)));
     }
+}
+
+TEST(MembershipChange, OneComparisonOfALargeDatabaseIsEnoughWhenItCoversAllThatTheLeaderHad) {
+    State state = addition();
+    state.facts.space.largest_file = Bytes{1 << 30};
+    state.change.goal = Revision{};
+    state.facts.content->hashes[Ordinal{0}].revision = state.facts.content->revision;
+    EXPECT_EQ("H16 PromoteMember -> promoting", moved(turn_membership_change(state)));
+}
+
+// The leader's next answer comes only after the comparison, and a new one would silence it again.
+TEST(MembershipChange, ALargeLearnerIsNotComparedAgainBecauseTheLeaderWasSilentWhileItHashed) {
+    State state = addition();
+    state.facts.space.largest_file = Bytes{8ULL << 30};
+    state.change.goal = Revision{};
+    state.facts.content->hashes[Ordinal{0}].revision = state.facts.content->revision;
+    for (const std::uint32_t voter : {0U, 1U})
+        state.facts.probes[Ordinal{voter}].status = {};
+    state.now = now + seconds(3);
+    EXPECT_EQ(HashVerdict::equal, learner_compared(state));
 }
 
 // The learner has applied the log up to `index`, and is still behind the leader's revision.

@@ -82,8 +82,8 @@ TEST(VersionGate, AReleaseThatLosesDataIsNotStarted_U01) {
 TEST(VersionGate, NewerDataNamesTheReleaseAndTheEnabledWayBack_U02) {
     const VersionCase input = swapped(etcd_3_6, etcd_3_5);
     EXPECT_TRUE(says(input, "run etcd 3.6 again")) << words(input);
-    EXPECT_TRUE(says(input, "etcdctl downgrade enable 3.5")) << words(input);
-    EXPECT_FALSE(says(swapped(etcd_3_5, etcd_3_4), "downgrade enable")) << "3.5 has none";
+    EXPECT_TRUE(says(input, "quorate upgrade --etcd 3.5")) << words(input);
+    EXPECT_FALSE(says(swapped(etcd_3_5, etcd_3_4), "quorate upgrade")) << "3.5 has none";
 }
 
 TEST(VersionGate, TheDatabaseAloneShowsThatDataIsNewer_U02) {
@@ -239,7 +239,7 @@ TEST(VersionGate, ALogThatStillHoldsV2RequestsIsNotTakenTo37_U09) {
     VersionCase input = swapped(etcd_3_6, etcd_3_7);
     input.v2_requests = true;
     EXPECT_EQ("U09", closed_by(input));
-    EXPECT_TRUE(says(input, "has written a raft snapshot"));
+    EXPECT_TRUE(says(input, "write a raft snapshot"));
     input.binary = etcd_3_6;
     EXPECT_EQ("", closed_by(input)) << "3.6 replays them";
 }
@@ -371,6 +371,39 @@ TEST(VersionGate, ARebuildKeepsTheReleaseOfItsSurvivor) {
     const ClusterRecord record = with_new_epoch(state.facts);
     EXPECT_EQ(etcd_3_5, record.replicas.find(Ordinal{0})->etcd_version);
     EXPECT_EQ(Version{}, record.replicas.find(Ordinal{1})->etcd_version);
+}
+
+const std::vector<Version> all_releases{etcd_3_4, etcd_3_5_old, etcd_3_5, etcd_3_6, etcd_3_7};
+
+TEST(UpgradePath, KeepsTheGateOpenBetweenAnyTwoReleases) {
+    for (const Version from : all_releases)
+        for (const Version to : all_releases) {
+            if (minor_of(to) < minor_of(from)) continue;
+            Version at = from;
+            for (const Version step : upgrade_path({from}, to, all_releases).steps)
+                EXPECT_EQ("", closed_by(swapped(std::exchange(at, step), step)));
+            EXPECT_EQ(to, at);
+        }
+}
+
+TEST(UpgradePath, HasNoStepThatIsNotNeeded) {
+    using Steps = std::vector<Version>;
+    EXPECT_EQ((Steps{etcd_3_6}), upgrade_path({{3, 5, 26}}, etcd_3_6, all_releases).steps);
+    EXPECT_EQ((Steps{etcd_3_6, etcd_3_7}),
+              upgrade_path({etcd_3_5, etcd_3_6}, etcd_3_7, all_releases).steps);
+}
+
+TEST(UpgradePath, NamesTheReleaseThatIsMissing) {
+    const UpgradePath path = upgrade_path({etcd_3_4}, etcd_3_7, {etcd_3_5_old, etcd_3_6});
+    EXPECT_TRUE(path.steps.empty());
+    EXPECT_NE(std::string::npos, path.refusal.find("3.5.x (>= 3.5.26)")) << path.refusal;
+}
+
+TEST(UpgradePath, GoesBackByOneMinorReleaseFrom36On) {
+    EXPECT_TRUE(upgrade_path({etcd_3_7}, etcd_3_6, {}).goes_back);
+    EXPECT_TRUE(upgrade_path({etcd_3_7}, etcd_3_5, all_releases).steps.empty());
+    EXPECT_TRUE(upgrade_path({etcd_3_5}, etcd_3_4, all_releases).steps.empty());
+    EXPECT_FALSE(upgrade_path({etcd_3_5, etcd_3_6}, etcd_3_5, {}).goes_back);
 }
 
 }  // namespace

@@ -165,6 +165,10 @@ TEST(WireDigest, IsTheSameOnEveryMachine) {
     state.facts.settings.policy.high_water_period = minutes(1);
     state.facts.settings.policy.peers_wait = Span{};
     state.facts.settings.policy.record_copies = false;
+    state.facts.settings.policy.damaged_after = Span{};
+    state.facts.settings.policy.compacts = false;
+    state.facts.settings.policy.defragment_after = Span{};
+    state.facts.settings.policy.slowest_rate = Bytes{};
     EXPECT_EQ(wire::digest(state), 14693854422335407226U);
     state.seq = EventSeq{7};
     state.facts.record = ClusterRecord{};

@@ -1,0 +1,106 @@
+#include "adapters/checkup/cluster.hpp"
+
+#include <algorithm>
+
+#include "core/rules/slow_disks.hpp"
+
+namespace quorate::checkup {
+namespace {
+
+using agent::ClusterStatus;
+using agent::MemberReport;
+
+constexpr Span forecast_notice = hours(24) * 30;
+constexpr std::uint64_t live_data_full_from_percent = 80;  // compaction keeps the size below that
+
+std::string command(const ClusterStatus& status, const char* verb) {
+    return command_line(status.prompt, agent::verb_action({verb}));
+}
+
+const char* check_of(Topic topic) {
+    if (topic == Topic::backup) return "backup";
+    if (topic == Topic::outage || topic == Topic::quorum) return "no-quorum";
+    return topic == Topic::parked ? "parked" : "replica";
+}
+
+void judge_room(const ClusterStatus& status, const MemberReport& member, Checkup& result) {
+    const agent::AgentReport& agent = *member.agent;
+    const std::string shrink =
+        "delete keys (" + command(status, "usage") + " shows what grows), or ";
+    // The members hold the same data, so each kind of finding is given once.
+    const auto is_new = [&](const std::string& check) {
+        return std::ranges::count(result.findings, check, &Finding::check) == 0;
+    };
+    if (is_new("space") && agent.quota != Bytes{} &&
+        member.db_size_in_use.value >= agent.quota.value / 100 * live_data_full_from_percent)
+        result.findings.push_back({"space",
+                                   member.name + " uses " + mebibytes(member.db_size_in_use.value) +
+                                       " of its quota of " + mebibytes(agent.quota.value),
+                                   shrink + "raise the quota"});
+    if (agent.compacted_by == Compactor::none && agent.quota != Bytes{})
+        result.unchecked.push_back({"history", "Quorate does not compact " + member.name,
+                                    "see that a client does, or set compaction=on"});
+    if (!agent.forecast || agent.forecast->full_in >= forecast_notice ||
+        !(agent.forecast->is_disk || is_new("forecast")))
+        return;
+    const SpaceForecast& forecast = *agent.forecast;
+    result.findings.push_back(
+        {"forecast",
+         member.name + " grows by " + mebibytes(forecast.per_day.value) + " a day, and " +
+             (forecast.is_disk ? "fills its disk" : "reaches its quota") + " within " +
+             (forecast.full_in < hours(1)
+                  ? "an hour"
+                  : std::to_string(forecast.full_in.us / hours(1).us + 1) + " hours"),
+         shrink + (forecast.is_disk ? "enlarge the disk" : "raise the quota")});
+}
+
+void judge_replica(const ClusterStatus& status, const MemberReport& member, Checkup& result) {
+    if (!member.agent) {
+        result.unchecked.push_back({"member", "the agent of " + member.name + " does not answer",
+                                    "see " + command(status, "status")});
+        return;
+    }
+    judge_room(status, member, result);
+    const agent::AgentReport& agent = *member.agent;
+    if (agent.certificate)
+        result.findings.push_back({"certificate", member.name + ": " + agent.certificate->advice,
+                                   agent.certificate->action
+                                       ? command_line(status.prompt, *agent.certificate->action)
+                                       : "see " + command(status, "status")});
+    if (!agent.sync_time)
+        result.unchecked.push_back(
+            {"sync", member.name + " has not measured its disk yet", "check again in two minutes"});
+    else if (*agent.sync_time >= sync_is_slow_from)
+        result.findings.push_back({"sync",
+                                   "half of the syncs of " + member.name + " take " +
+                                       std::to_string(agent.sync_time->us / 1000) + " ms or more",
+                                   "give etcd a faster disk of its own"});
+}
+
+}  // namespace
+
+Checkup judge(const ClusterStatus& status) {
+    Checkup result;
+    for (const quorate::Finding& problem : status.problems) {
+        const bool is_full = problem.what == database_is_full;
+        if (problem.topic == Topic::work && !is_full) continue;
+        const std::string step = spell(status.prompt, problem.next_step);
+        result.findings.push_back({is_full ? "alarm" : check_of(problem.topic), problem.what,
+                                   step.empty() ? "watch " + command(status, "status") : step});
+    }
+    for (const MemberReport& member : status.members)
+        judge_replica(status, member, result);
+    for (const agent::OtherMember& other : status.other_members)
+        result.findings.push_back({other.name.empty() ? "never-started" : "other-member",
+                                   "member " + hex(other.member_id) + " belongs to no replica",
+                                   "etcdctl member remove " + hex(other.member_id)});
+    judge_voters(agent::desired_of(status).size(), result);
+    if (is_off(status.backup))
+        result.findings.push_back({"backup", "there is no backup", status.backup_step});
+    else if (!status.backup.running || status.backup.health == BackupHealth::starting)
+        result.unchecked.push_back(
+            {"backup", "the backup has not reported yet", "check again in a minute"});
+    return result;
+}
+
+}  // namespace quorate::checkup

@@ -1,0 +1,13 @@
+// Reads the evidence for a check-up from every member of a running etcd. It changes nothing.
+#pragma once
+
+#include "adapters/backup/member.hpp"
+#include "core/rules/checkup/checkup.hpp"
+
+namespace quorate::checkup {
+
+// Fails as backup::member_at() does.
+Result<RunningEtcd> survey(const std::string& url, const backup::EtcdAccess& access,
+                           const std::filesystem::path& scratch);
+
+}  // namespace quorate::checkup

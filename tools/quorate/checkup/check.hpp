@@ -1,0 +1,11 @@
+// quorate check: finds what may become an outage, and only reads.
+#pragma once
+
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+
+void add_check(const Verb& program, NewLocator new_locator);
+void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator);
+
+}  // namespace quorate::cli

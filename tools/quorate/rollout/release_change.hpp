@@ -1,0 +1,23 @@
+// What etcd needs before a rolling restart takes it to another minor release. None of it changes a
+// key or stops a member, and each agent still checks its own volume (core/rules/version_gate.hpp).
+#pragma once
+
+#include <vector>
+
+#include "core/rules/version_gate.hpp"
+#include "tools/quorate/remote/remote.hpp"
+
+namespace quorate::cli {
+
+// The releases of the members that answer.
+std::vector<Version> running_releases(const ClusterStatus& status);
+
+// Prepares the first step of this path, and prints what it does. `timeout` is for each wait.
+// Refused: that step is one of several or goes back, and not every replica serves.
+Result<void> prepare_first_step(Remote& target, const ClusterStatus& status,
+                                const UpgradePath& path, Span timeout);
+
+// For a cluster whose members all run `running` again. It may be called without a downgrade.
+void cancel_downgrade(Remote& target, Version running);
+
+}  // namespace quorate::cli
