@@ -145,10 +145,15 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
         arguments.push_back("--peer-cert-allowed-cn=" + std::string(peer_common_name));
     }
     // 3.6 accepts both names, 3.7 only the new one (docs/etcd-facts.md#flags).
+    const std::string dashes = config.etcd_version < Version{3, 6, 0} ? "--experimental-" : "--";
     if (config.tls && config.network.by_name)
-        arguments.push_back(config.etcd_version < Version{3, 6, 0}
-                                ? "--experimental-peer-skip-client-san-verification=true"
-                                : "--peer-skip-client-san-verification=true");
+        arguments.push_back(dashes + "peer-skip-client-san-verification=true");
+    // A watch moves to another member with the last revision that it has heard of. With etcd's ten
+    // minutes, that of a quiet resource is compacted by then, and kube-apiserver lists again.
+    const std::string progress = "watch-progress-notify-interval";
+    if (!value_of(progress, config.extra_arguments) &&
+        !value_of("experimental-" + progress, config.extra_arguments))
+        arguments.push_back(dashes + progress + "=5s");
     arguments.insert(arguments.end(), start.flags.begin(), start.flags.end());
     arguments.insert(arguments.end(), config.extra_arguments.begin(), config.extra_arguments.end());
     return arguments;
