@@ -97,6 +97,17 @@ void Prober::tick() {
     timer_.set(next, [this] { tick(); });
 }
 
+// On a starved machine members answer late, but they serve. A fixed deadline would count them as
+// down whenever they are a little later than before.
+Span Prober::deadline() const {
+    const Span needed = std::max(slow_deadline_, slowest_answer_ * 8);
+    return std::max(settings_.policy.probe_period, std::clamp(needed, seconds(1), seconds(5)));
+}
+
+void Prober::note_answer_time(Span took) {
+    slowest_answer_ = std::max(took, Span{slowest_answer_.us / 100 * 99});
+}
+
 void Prober::ask(Ordinal ordinal) {
     Target& target = targets_[ordinal.value];
     if (target.under_way) {
@@ -106,9 +117,9 @@ void Prober::ask(Ordinal ordinal) {
     const bool own = ordinal == settings_.self;
     if (own && !own_runs_) return answered(ordinal, MemberStatus{}, std::nullopt);
     target.under_way = true;
-    const Span deadline = std::max({settings_.policy.probe_period, seconds(1), slow_deadline_});
     const auto last = latest_.find(ordinal.value);
-    tasks_.run([this, ordinal, deadline, own,
+    tasks_.run([this, ordinal, own, deadline = deadline(), asked = clock::since_boot(),
+                listed_at = target.posted_list ? std::optional(target.listed_at) : std::nullopt,
                 before = last == latest_.end() ? MemberStatus{} : last->second] {
         auto client = members_.client(ordinal);
         MemberStatus status = client->status(deadline);
@@ -116,16 +127,21 @@ void Prober::ask(Ordinal ordinal) {
             client = members_.client(ordinal);
             status = client->status(deadline);
         }
+        // A member that has just started, or was without a leader, is late for other reasons.
+        const Span took = before.serves && status.serves ? clock::since_boot() - asked : Span{};
         if (!status.answers && !own && machine_is_away_)
             status.machine_is_away = machine_is_away_(ordinal);
         std::optional<MemberList> list;
-        if (own && status.answers && !status.learner) {
+        // The list changes only with an entry that the member applies.
+        const bool is_idle = before.serves && listed_at == status.applied;
+        if (own && status.answers && !status.learner && !is_idle) {
             auto answer = client->members(Freshness::local, deadline);
             if (auto* got = std::get_if<MemberList>(&answer)) list = std::move(*got);
         }
         if (own && status.serves && !status.refuses_agents)
             status.storage = storage_of(*client, status, before, deadline);
-        return std::function<void()>([this, ordinal, own, status, list = std::move(list)] {
+        return std::function<void()>([this, ordinal, own, took, status, list = std::move(list)] {
+            note_answer_time(took);
             if (status.answers || own || names_ == nullptr)
                 answered(ordinal, status, list);
             else
@@ -171,6 +187,7 @@ void Prober::answered(Ordinal ordinal, MemberStatus status, std::optional<Member
         target.posted_at = clock::since_boot();
         post_(ReplicaProbed{ordinal, status});
     }
+    if (list) target.listed_at = status.applied;
     if (list && target.posted_list != list) {
         target.posted_list = list;
         post_(MembersSeen{*list});

@@ -35,7 +35,7 @@ class Prober {
     }
     // A read waits for the syncs of the writes before it, on several members. So on slow disks a
     // probe gets more time.
-    void syncs_take(Span sync_time) { slow_deadline_ = std::min(sync_time * 15, seconds(5)); }
+    void syncs_take(Span sync_time) { slow_deadline_ = sync_time * 15; }
     // These two fields of StorageStatus do not come from etcd.
     void backup_has_read(std::optional<Revision> revision) { backed_up_ = revision; }
     void disk_has_free(std::optional<Bytes> bytes) { disk_free_ = bytes; }
@@ -56,6 +56,7 @@ class Prober {
     struct Target {
         std::optional<MemberStatus> posted;
         std::optional<MemberList> posted_list;
+        LogIndex listed_at;  // what the member had applied before its list was last read
         Instant posted_at;
         bool under_way = false;
         bool again = false;
@@ -64,6 +65,8 @@ class Prober {
 
     void tick();
     void ask_often(Ordinal ordinal, int times);
+    Span deadline() const;
+    void note_answer_time(Span took);
     void ask(Ordinal ordinal);
     void answered(Ordinal ordinal, MemberStatus status, std::optional<MemberList> list);
     void was_silent(Ordinal ordinal);
@@ -77,6 +80,7 @@ class Prober {
     Settings settings_;
     Post post_;
     Span slow_deadline_;
+    Span slowest_answer_;  // of members that served; it fades
     std::optional<Revision> backed_up_ = Revision{};
     std::optional<Bytes> disk_free_;
     Names* names_;

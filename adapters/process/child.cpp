@@ -26,6 +26,7 @@ namespace {
 constexpr std::size_t kReadSize = std::size_t{16} << 10;
 constexpr int kDrainMax = 64;  // reads after its end; a grandchild may hold the pipe and write more
 constexpr Span kSpoolPeriod = milliseconds(100);
+constexpr Span kQuietSpoolPeriod = seconds(1);
 
 class Fd {
   public:
@@ -232,12 +233,20 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
         if (spec.outlives_agent) spool.emplace(pid_file);
     }
 
-    void read_spool() {
-        spool->take([this](std::string_view bytes) { take(bytes); });
+    // False: the child has written nothing since the last time.
+    bool read_spool() {
+        bool wrote = false;
+        spool->take([&](std::string_view bytes) {
+            wrote = true;
+            take(bytes);
+        });
+        return wrote;
     }
-    void follow_spool() {
-        read_spool();
-        spool_timer.set(kSpoolPeriod, [this] { follow_spool(); });
+    // An idle etcd is silent, and its agent should not wake ten times a second for it.
+    void follow_spool(Span waited = {}) {
+        const Span wait =
+            read_spool() ? kSpoolPeriod : std::min(waited + kSpoolPeriod, kQuietSpoolPeriod);
+        spool_timer.set(wait, [this, wait] { follow_spool(wait); });
     }
 
     void take(std::string_view bytes) {

@@ -1,6 +1,7 @@
 // Case 4: processes die or are stopped, and return.
 #include <csignal>
 #include <fstream>
+#include <thread>
 
 #include "tests/e2e/support/lifecycle.hpp"
 
@@ -51,6 +52,28 @@ TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
         });
         expect_same_members(ids);
     }
+}
+
+using LongDeath = Death;
+
+// The members get the processor only now and then, as on a machine that is far too busy. The pauses
+// grow until they are longer than a probe period.
+TEST_F(LongDeath, StarvedMembersThatStillServeAreNotSuspected) {
+    const auto ids = form({.set = {"probe_period=1s"}}).member_ids(3);
+    const std::vector etcds{cluster().etcd_pid(0), cluster().etcd_pid(1), cluster().etcd_pid(2)};
+    std::size_t before = 0;
+    for (int pause_ms = 300; pause_ms <= 2'000; pause_ms += 100) {
+        if (pause_ms == 1'000)
+            before = cluster().said().size();  // the agents have had time to learn
+        for (const pid_t etcd : etcds)
+            ::kill(etcd, SIGSTOP);
+        std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));  // the fault itself
+        for (const pid_t etcd : etcds)
+            ::kill(etcd, SIGCONT);
+        ASSERT_TRUE(writer().goes_on(1));
+    }
+    expect_same_members(ids);
+    EXPECT_EQ(cluster().said().find("-> suspect", before), std::string::npos) << cluster().said();
 }
 
 // Its etcd moves leadership before it ends, so no election has to be awaited.
