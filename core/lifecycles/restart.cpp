@@ -173,10 +173,12 @@ bool turn_cannot_be_recorded(const State& state) {
 }
 bool turn_is_being_written(const State& state) { return in_flight<WriteRecord>(state); }
 // The agent with the lease must have seen the turn before it removes a member, or this agent must
-// have seen the removal before it stops. Meanwhile every member is probed once more.
+// have seen the removal before it stops. Meanwhile every member is probed once more. That is needed
+// with an older turn too: this agent may have slept since, while none of its timers was due.
 bool turn_is_too_new(const State& state) {
     const Facts& facts = state.facts;
-    return state.now < facts.operations.turn_seen_at + facts.settings.policy.probe_period;
+    const Instant since = std::max(facts.operations.turn_seen_at, state.restart.since);
+    return state.now < since + facts.settings.policy.probe_period;
 }
 bool stop_is_wanted(const State& state) { return !stop_is_unwanted(state); }
 bool stop_only_defragments(const State& state) {

@@ -516,7 +516,10 @@ TEST(Restart, GoesFromTheHighestFollowerToTheLeader) {
     EXPECT_EQ("Y12", answer(turn_restart(rolling(0, 2))));
 }
 TEST(Restart, ChecksTheQuorumAgainAfterItHasTheTurn) {
-    const State state = terminating(2, RestartPhase::checking);
+    State state = terminating(2, RestartPhase::checking);
+    state.restart.since = now;
+    EXPECT_EQ("none", moved(turn_restart(with_turn(state, 2)))) << "before the next probes";
+    state.restart.since = now - seconds(5);
     EXPECT_EQ("Y15 -> waiting", moved(turn_restart(state)));
     EXPECT_EQ("none", moved(turn_restart(with_turn(state, 2, {}))));
     EXPECT_EQ("Y16 -> waiting", moved(turn_restart(without(with_turn(state, 2), 0))));
