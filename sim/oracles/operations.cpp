@@ -12,7 +12,9 @@ namespace quorate::sim {
 bool OperationChecks::is_about_to_stop(std::uint8_t o) const {
     if (stopping_[o] == 0) return false;
     const std::uint64_t stopped = stopping_[o] - 1;
-    return world_.cluster.process(o).incarnation == stopped ||
+    // An agent may crash before it signals etcd. Its successor adopts that etcd, which then stays.
+    const bool was_adopted = world_.agents[o]->runs_since() > stopped_at_[o];
+    return (world_.cluster.process(o).incarnation == stopped && !was_adopted) ||
            world_.oracles.served_at(o) <= stopped_at_[o] + milliseconds(100);
 }
 

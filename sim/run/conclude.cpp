@@ -187,6 +187,10 @@ bool settles_when_scaled(World& world, Span bound) {
 
 // What was done; empty: nothing, because only a snapshot would help.
 std::string take_next_step(World& world) {
+    if (const auto server = world.servers.split_off()) {
+        world.wipe(*server);
+        return "starting a server over that is split off";
+    }
     if (take_over_as_asked(world)) return "giving up the lost acceptors";
     if (const auto action = next_action(world)) return carry_out(world, *action);
     if (waits_for(world, ParkedBy::content) && bring_silent_voters_back(world))
@@ -214,6 +218,19 @@ bool has_two_histories(const World& world) {
         for (std::uint8_t b = 0; b < a; ++b)
             if (is_unchanged(a) && is_unchanged(b) && world.content_differs(a, b)) return true;
     return false;
+}
+
+// A quorum went back unnoticed and has committed other entries than this voter. It can never take
+// the leader's log, but it answers heartbeats, so no agent finds the quorum lost.
+bool voter_has_another_history(const World& world) {
+    const auto leader = world.cluster.able_leader();
+    if (!leader || !world.oracles.went_back_unaware()) return false;
+    const EtcdData& led = *world.cluster.data(*leader);
+    return std::ranges::any_of(world.cluster.process(*leader).conf, [&](const View& view) {
+        const EtcdData* own = world.cluster.data(view.ordinal);
+        return !view.learner && own != nullptr && own->id == view.id &&
+               own->term_at(own->commit) != led.term_at(own->commit);
+    });
 }
 
 std::string listed(const std::vector<std::string>& texts) {
@@ -250,6 +267,8 @@ Conclusion conclude(World& world, Operator person) {
     if (parked && world.oracles.founded_unaware()) return {Ending::parked, *parked, after()};
     if (parked && world.oracles.content_is_undecidable()) return {Ending::parked, *parked, after()};
     if (parked && has_two_histories(world)) return {Ending::parked, *parked, after()};
+    if (!parked && !recoverable && voter_has_another_history(world))
+        return {Ending::parked, "a voter that the quorum needs has another history", after()};
     // After a person removed a member, it may not know of that (class operator, excuses L1).
     const bool left_by_hand = world.by_hand_at != Instant{} && !world.cluster.able_leader();
     // After false reports a replica may park although its volume is whole. A person then decides.

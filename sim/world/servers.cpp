@@ -250,6 +250,17 @@ bool Servers::has_lost_its_quorum() const {
     return highest == nullptr || !consensus::is_quorum(left, *highest);
 }
 
+std::optional<std::uint8_t> Servers::split_off() const {
+    if (world_.has_host()) return std::nullopt;
+    for (const Ordinal replica : world_.store.desired.ordinals()) {
+        const auto& stored = world_.volumes[replica.value].acceptor;
+        if (stored && stored->accepted && stored->accepted->rank < newest_.rank &&
+            is_from_before_others_joined(newest_, growth_of(*stored->accepted)))
+            return static_cast<std::uint8_t>(replica.value);
+    }
+    return std::nullopt;
+}
+
 // L1: in the end the record survives as many failures as etcd does.
 std::string Servers::why_not_steady() const {
     const std::uint32_t wanted = world_.store.desired.size();

@@ -42,6 +42,9 @@ class Servers : private PartOfWorld {
     bool reaches_quorum(std::uint8_t o) const;
     bool knows_the_newest(std::uint8_t o) const;
     bool has_lost_its_quorum() const;  // too few acceptors are left on the desired machines
+    // A server that refuses what another has chosen, because that one seems to have gone on alone.
+    // That happens when a person brings back volumes of two histories.
+    std::optional<std::uint8_t> split_off() const;
     std::string why_not_steady() const;
     std::optional<std::string> parked(std::uint8_t o) const;
 
