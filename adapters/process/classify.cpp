@@ -54,6 +54,9 @@ constexpr std::array kRows = {
     Row{ExitClass::older_binary,         "server version is lower than determined cluster version"},
     Row{ExitClass::older_binary,         "Failed to validate schema"},     // 3.6
 
+    // 3.7 adds the words of a damaged log, but this is a record of the database. J06 judges it.
+    Row{ExitClass::unknown,              "failed to unmarshal mvccpb.KeyValue"},
+
     Row{ExitClass::wal_damaged,          "failed to read WAL, cannot be repaired"},
     Row{ExitClass::wal_damaged,          "failed to repair WAL"},
     Row{ExitClass::wal_damaged,          "failed to open WAL"},
