@@ -1,5 +1,6 @@
 #include "sim/oracles/agreement.hpp"
 
+#include <algorithm>
 #include <string>
 
 #include "sim/world/world.hpp"
@@ -12,6 +13,13 @@ Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) 
 
 void Agreement::loaded(const consensus::Acceptor& acceptor) {
     acceptor_was_rolled_back_ |= progress_of(acceptor) < synced_[acceptor.name.id];
+    // A volume from before a takeover comes back in the place of one that took part in it.
+    const auto was_successor = [&](const consensus::AcceptorName& name) {
+        return name.replica == acceptor.name.replica && name != acceptor.name;
+    };
+    acceptor_was_rolled_back_ |= acceptor.accepted &&
+                                 acceptor.accepted->rank.takeovers < newest_.rank.takeovers &&
+                                 std::ranges::any_of(newest_.acceptors, was_successor);
     growth_[acceptor.name.id] =
         acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
 }
