@@ -8,15 +8,14 @@
 #include <limits>
 
 #include "adapters/config/etcd_arguments.hpp"
+#include "core/model/policy.hpp"
 
 namespace quorate::agent {
 namespace {
 
 constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 
-// [v3.5 server/storage/quota.go DefaultQuotaBytes]; the same from 3.4 to 3.7.
-constexpr Bytes default_quota{2048 * mib};
-// etcd warns of a larger one [the same file, MaxQuotaBytes].
+// etcd warns of a larger quota [v3.5 server/storage/quota.go MaxQuotaBytes].
 constexpr Bytes advised_quota_max{8192 * mib};
 
 // Beside the database: five log segments [embed/config.go DefaultMaxWALs], the one that is written

@@ -48,6 +48,11 @@ TEST(Check, FindsNothingOnThreeHealthyMembers) {
     EXPECT_EQ(names, "");
 }
 
+TEST(Check, TakesAPathThatDoesNotExistForBadInput) {
+    for (const char* option : {"--data", "--snapshot"})
+        EXPECT_EQ(run({quorate::test::quorate_binary(), "check", option, "/no/such"}).status, 2);
+}
+
 TEST(Check, NamesALearnerThatNeverStartedK3s2306) {
     Cluster cluster(members(1));
     must(cluster.at(0).client().add_learner(cluster.prepare().endpoint().peer_url, patience));

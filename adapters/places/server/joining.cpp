@@ -255,6 +255,8 @@ class FirstStart {
         options_.etcd = etcd_.path;
         const machine::Setup setup = QUORATE_TRY(first_setup(start_, options_));
         QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
+        QUORATE_TRY(machine::check_quota_is_named_once(setup.assigned, setup.choices));
+        QUORATE_TRY(machine::check_quota_fits_disk({}, setup.choices, layout_.root()));
         QUORATE_TRY(lobby_.open(options_));
 
         const Instant began = clock::since_boot();

@@ -96,6 +96,9 @@ Exit check_cluster(const CheckArguments& arguments) {
 Exit run_check(const CheckArguments& arguments) {
     if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
         return check_cluster(arguments);
+    for (const std::string& path : {arguments.data, arguments.snapshot})
+        if (!path.empty() && !present(path))
+            return fail(Exit::usage, path + ": does not exist; check the path");
     const auto result = check_subject(arguments);
     if (result) return print_checkup(arguments, *result);
     return fail(result.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,

@@ -112,10 +112,11 @@ Exit usage_of_snapshot(const UsageArguments& arguments, const Scratch& scratch) 
     if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
     const auto unpacked =
         revisions::unpack_backup(arguments.snapshot, scratch / "db", {scratch / "unpacked"});
-    if (!unpacked)
-        return fail(unpacked.error().kind == FailureKind::refused ? Exit::snapshot : Exit::failed,
-                    unpacked.error());
-    return print_usage(arguments, scratch);
+    if (unpacked) return print_usage(arguments, scratch);
+    Failure fault = unpacked.error();
+    if (fault.kind != FailureKind::refused) return fail(Exit::failed, fault);
+    if (fault.what.find("; ") == std::string::npos) fault.what += "; use another snapshot";
+    return fail(Exit::snapshot, fault);
 }
 
 Exit show_usage(const UsageArguments& arguments) {
