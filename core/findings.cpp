@@ -171,7 +171,7 @@ std::optional<Finding> of_own_etcd(const State& state) {
         Finding found = trouble(explain(Observation{EtcdExited{exit}}),
                                 "restarts etcd, attempt " + to_string(state.process.failures));
         // J06 replaces such data only while other members serve.
-        if (facts.repeated_exit.times >= 3 && !some_member_serves(facts))
+        if (facts.repeated_exit.times >= exits_of_damage && !some_member_serves(facts))
             found.next_step.advice =
                 "if this is the only copy and it is damaged, restore a backup; first " +
                 found.next_step.advice;

@@ -214,9 +214,10 @@ class Stepping {
         const auto view = plan_view(state_);
         bool work = work_is_visible(state_);
         if (state_.lease.phase == LeasePhase::holding && view) {
-            const PlanKind kind = plan_membership(*view).kind;
-            work = (kind != PlanKind::nothing && kind != PlanKind::wait) || doubt_is_work(state_) ||
-                   space_is_work(state_);
+            const Plan plan = plan_membership(*view);
+            // The next holder might scale down before it has heard that the voters differ (N14).
+            work = (plan.kind != PlanKind::nothing && plan.kind != PlanKind::wait) ||
+                   plan.rule == RuleId::N14 || doubt_is_work(state_) || space_is_work(state_);
         }
         if (!work)
             state_.lease.work_since.reset();

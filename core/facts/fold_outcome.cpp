@@ -168,6 +168,15 @@ bool is_conflict(const CommandEnded& ended) {
     return refused != nullptr && refused->refusal == Refusal::conflict;
 }
 
+// A write is also refused when another agent has taken the lease. Then the record is as it was, and
+// the same write would be refused again as fast as the store answers (S21).
+bool met_a_newer_record(const State& state, const Command& command, const CommandEnded& ended) {
+    const auto* write = std::get_if<WriteRecord>(&command.body);
+    if (write == nullptr || !is_conflict(ended)) return false;
+    const auto& record = state.facts.record;
+    return write->fence == Fence{} || !record || record->revision != write->expected;
+}
+
 // Restored data belongs to a new member. The last answer of the old one must not get into the
 // record as its identity.
 void forget_former_member(State& state) {
@@ -198,7 +207,8 @@ void note_operation_step(State& state, const Command& command, const CommandEnde
         if (done) state.rollout.retry_at = Instant{};
     }
     // The record is newer now, by this write or by another, so nothing needs to wait.
-    if (std::holds_alternative<WriteRecord>(command.body) && (done || is_conflict(ended)))
+    if ((std::holds_alternative<WriteRecord>(command.body) && done) ||
+        met_a_newer_record(state, command, ended))
         state.request.retry_at = state.restore.retry_at = state.rollout.retry_at =
             state.restart.retry_at = Instant{};
 }
@@ -246,8 +256,7 @@ void fold_outcome(State& state, const CommandEnded& ended) {
     if (done && (recorded || std::holds_alternative<ExamineDisk>(command.body) ||
                  std::holds_alternative<SetAsideData>(command.body)))
         state.replica.retry_at = state.now;
-    // After a conflict there is a newer record to act on, so nothing waits.
-    if (is_conflict(ended) && std::holds_alternative<WriteRecord>(command.body)) {
+    if (met_a_newer_record(state, command, ended)) {
         state.replica.retry_at = state.now;
         state.volume.retry_at = state.now;
         state.cluster.retry_at = state.now;

@@ -50,6 +50,26 @@ bool some_may_still_answer(const Facts& facts, const ContentCompared& compared, 
     });
 }
 
+CompactionsApart compactions_of(const ContentCompared& compared) {
+    std::optional<CompactionsApart> seen;
+    for (const auto& [ordinal, hash] : compared.hashes) {
+        if (!hash.answered) continue;
+        if (!seen) seen = {hash.compact_revision, hash.compact_revision, hash.revision};
+        seen->lowest = std::min(seen->lowest, hash.compact_revision);
+        seen->highest = std::max(seen->highest, hash.compact_revision);
+        seen->newest = std::max(seen->newest, hash.revision);
+    }
+    return seen && seen->lowest != seen->highest ? *seen : CompactionsApart{};
+}
+
+// A compaction is an entry of the log. A voter that has applied a later write without it has
+// another history, and waiting for the same compact revision would put off the verdict for ever.
+bool a_compaction_was_skipped(const CompactionsApart& before, const CompactionsApart& now,
+                              Revision compared_at) {
+    return now.lowest == before.lowest && now.highest == before.highest &&
+           compared_at > before.newest;
+}
+
 using Votes = SmallMap<std::uint32_t, std::uint32_t>;  // the number of members for each hash
 
 // Names the members that disagree with a majority at one revision. If one of them is ahead of the
@@ -115,15 +135,15 @@ ContentCompared of_voters_only(const Facts& facts, ContentCompared compared) {
 void judge_hashes(Facts& facts, const ContentCompared& compared, Instant now) {
     Votes votes;
     std::uint32_t answered = 0;
-    std::optional<Revision> compact;
-    bool comparable = true;
     for (const auto& [ordinal, hash] : compared.hashes) {
         if (!hash.answered) continue;
-        comparable = comparable && (!compact || *compact == hash.compact_revision);
-        compact = hash.compact_revision;
         ++answered;
         ++votes[hash.hash];
     }
+    const CompactionsApart apart = compactions_of(compared);
+    const CompactionsApart before = std::exchange(facts.compactions_apart, apart);
+    bool comparable =
+        apart == CompactionsApart{} || a_compaction_was_skipped(before, apart, compared.revision);
     comparable = comparable && answered > 1;
     if (!comparable && judged_bad(facts)) return;
     // The members that agree now say nothing about one that differed before and did not answer.

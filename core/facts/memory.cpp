@@ -109,11 +109,13 @@ ClusterRecord with_starts_since(ClusterRecord record, const Facts& facts) {
     // This replica's own start counts as well: its volume may be lost before etcd runs again.
     const bool ran_here = disk.shape != DiskShape::empty &&
                           (disk.shape != DiskShape::whole || disk.last != LogPosition{});
+    // A database shows that there was a leader, also when its log is gone.
+    const bool was_led = elected || disk.consistent_index.value > record.founders.size();
     for (auto& [ordinal, entry] : record.replicas) {
         const bool never_ran = entry.claim == VolumeClaim::holding && entry.nonce.value == 0 &&
                                entry.high_water == LogPosition{};
         if (!never_ran || (ordinal == facts.settings.self && !ran_here)) continue;
-        if (entry.member_id.value == 0 && !elected) continue;
+        if (entry.member_id.value == 0 && !was_led) continue;
         entry.high_water = least_that_ran;
     }
     return record;

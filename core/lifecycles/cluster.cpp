@@ -127,12 +127,26 @@ bool ordered_survivor_is_scaled_away(const State& state) {
     return rebuild_is_ordered(state) && facts.desired->removes(facts.record->rebuild->survivor);
 }
 
+// The highest replica that was scaled down while it was still a member. Its volume may be kept.
+std::optional<Ordinal> member_scaled_away(const Facts& facts) {
+    std::optional<Ordinal> highest;
+    for (const auto& [ordinal, entry] : facts.record->replicas)
+        if (facts.desired->removes(ordinal) && entry.member_id != MemberId{} &&
+            entry.claim != VolumeClaim::wants_admission)
+            highest = ordinal;
+    return highest;
+}
+
 struct Cause {
     std::string reason;
     NextStep next_step;
 };
 Cause cause_of_loss(const State& state) {
     const auto plan = recovery_plan(state);
+    if (const auto member = plan ? std::nullopt : member_scaled_away(state.facts))
+        return {"quorum is lost; replica " + std::to_string(member->value) +
+                    " was scaled down while it was a member, and its volume may have the data",
+                {"bring that replica back first; run", scale_to(member->value + 1)}};
     if (!plan)
         return {"quorum is lost and no replica has reported a usable volume",
                 {"bring back a replica that was part of the last quorum, or",

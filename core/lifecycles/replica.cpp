@@ -193,7 +193,8 @@ bool runs_as_the_others(const Facts& facts) {
 bool etcd_keeps_exiting(const State& state) {
     const Facts& facts = state.facts;
     const RepeatedExit& exit = facts.repeated_exit;
-    if (exit.times < 3 || exit.data_was_replaced || !exited_etcd_is_at_rest(state)) return false;
+    if (exit.times < exits_of_damage || exit.data_was_replaced || !exited_etcd_is_at_rest(state))
+        return false;
     return facts.last_exit && facts.last_exit->exit_class == ExitClass::unknown &&
            facts.exited_at >= exit.since + facts.settings.policy.damaged_after && facts.reach &&
            facts.reach->last != LogPosition{} && another_served(facts) &&

@@ -106,6 +106,14 @@ Span silence_until_down(const State& state) {
     return may_be_needed ? std::max(policy.stability_window, policy.quorum_lost_after)
                          : policy.stability_window;
 }
+// When a quorum comes back, the probe of another member may end before that of the own one.
+bool another_has_served_for_a_probe(const State& state) {
+    const Settings& settings = state.facts.settings;
+    return std::ranges::any_of(state.facts.probes, [&](const auto& probe) {
+        return probe.first != settings.self && probe.second.status.serves &&
+               state.now >= probe.second.healthy_since + settings.policy.probe_period;
+    });
+}
 // A member that fails one probe may be in an election, as all others are then. So it counts as down
 // only when it stays silent. Without a quorum, a rollout restarts a running etcd only when a person
 // has named its replica, or to go back: otherwise every member would be restarted at once.
@@ -120,11 +128,14 @@ bool own_member_is_down(const State& state) {
     if (own == nullptr || own->status.serves) return false;
     // The agent may have slept while none of its timers was due. Then its member may have come back
     // long ago, which the next probe shows.
-    if (state.now < state.restart.since + facts.settings.policy.probe_period) return false;
+    // A learner may have been promoted meanwhile.
+    const Instant since = std::max(state.restart.since, facts.slept_at);
+    if (state.now < since + facts.settings.policy.probe_period) return false;
     if (own->status.learner) return stop_is_deferred(state);
     if (state.now < std::max(own->quiet_since, facts.slept_at) + silence_until_down(state))
         return false;
-    if (stop_is_deferred(state) || another_served(facts)) return true;
+    if (another_served(facts)) return another_has_served_for_a_probe(state);
+    if (stop_is_deferred(state)) return true;
     const Rollout* rollout = running_rollout(facts);
     return !own->status.refuses_agents && (rollout == nullptr || rollout->only || has_turn(state) ||
                                            stage_is(facts, OperationStage::reverting));

@@ -45,6 +45,8 @@ bool history_threatens(const State& state) {
     const Facts& facts = state.facts;
     if (!revision_to_compact(facts) || leader_of(facts) != facts.settings.self) return false;
     if (in_flight<Compact>(state) || content_is_doubted(facts)) return false;
+    // Members that are in the middle of a compaction cannot be compared.
+    if (doubt_awaits_verdict(facts)) return false;
     return facts.probes.find(facts.settings.self)->at > state.space.since ||
            state.now >= state.space.retry_at;
 }

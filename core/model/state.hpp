@@ -50,6 +50,14 @@ struct HashJudgement {
     bool operator==(const HashJudgement&) const = default;
 };
 
+// The compact revisions of the voters at the last comparison, if they were not all the same.
+struct CompactionsApart {
+    Revision lowest;
+    Revision highest;
+    Revision newest;  // the newest revision of any voter then; 0: they were the same
+    bool operator==(const CompactionsApart&) const = default;
+};
+
 // Counts learners in a row that held other content than the leader at one revision. Then the leader
 // serves data that is not in its log (docs/etcd-facts.md#empty-joiner), and the next learner would
 // differ as well.
@@ -202,6 +210,7 @@ struct Facts {
     std::optional<RunningEtcd> found_etcd;  // AgentStarted::running, until that etcd has ended
     RepeatedExit repeated_exit;
     SpaceFacts space;
+    CompactionsApart compactions_apart;
     bool operator==(const Facts&) const = default;
 };
 

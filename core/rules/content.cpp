@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/sizes.hpp"
 #include "core/rules/quorum.hpp"
@@ -26,13 +27,30 @@ bool agreeing_voters_are_no_quorum(const Facts& facts) {
     return facts.judged.answered < facts.diverged.size() + quorum(voters_of(*list).size());
 }
 
+namespace {
+
+bool several_members_serve(const Facts& facts) {
+    const auto is_serving = [](const auto& probe) { return probe.second.status.serves; };
+    return std::ranges::count_if(facts.probes, is_serving) > 1;
+}
+
+}  // namespace
+
+bool doubt_awaits_verdict(const Facts& facts) {
+    if (facts.judged.verdict != HashVerdict::none || facts.still_doubted.empty()) return false;
+    const std::vector<MemberId> ids = doubted(facts);
+    const auto serves_in_doubt = [&](const auto& probe) {
+        const MemberStatus& status = probe.second.status;
+        return status.serves && std::ranges::count(ids, status.member_id) > 0;
+    };
+    return several_members_serve(facts) && std::ranges::any_of(facts.probes, serves_in_doubt);
+}
+
 bool content_is_to_compare(const State& state) {
     const Facts& facts = state.facts;
     const Policy& policy = facts.settings.policy;
-    const auto serving =
-        std::count_if(facts.probes.begin(), facts.probes.end(),
-                      [](const auto& probe) { return probe.second.status.serves; });
-    if (serving < 2) return false;  // no other member to differ from
+    if (!several_members_serve(facts)) return false;  // no other member to differ from
+    if (doubt_awaits_verdict(facts)) return true;
     return state.now >= facts.judged.at + policy.stability_window + time_for_data(facts);
 }
 

@@ -20,6 +20,10 @@ bool content_is_undecided(const Facts& facts);
 // member can be removed (S1).
 bool agreeing_voters_are_no_quorum(const Facts& facts);
 
+// A serving member was found to differ, and that verdict was dropped because the voters have
+// changed, or the comparison after it came to nothing.
+bool doubt_awaits_verdict(const Facts& facts);
+
 // The serving members are to be compared before a replica is admitted or a lost member is removed
 // (S14). If they differ, a silent member may hold the copy that decides which of them is right.
 bool content_is_to_compare(const State& state);

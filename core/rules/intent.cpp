@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
@@ -132,6 +133,11 @@ bool volume_saw_it_form(const Facts& facts) {
            facts.reach->commit.value > facts.record->founders.size();
 }
 
+// Only the first epoch is founded on empty volumes. Later ones begin with restored or rebuilt data.
+bool founding_data_may_be_damaged(const Facts& facts) {
+    return facts.record->epoch > Epoch{1} && facts.repeated_exit.times >= exits_of_damage;
+}
+
 // From this instant on, the newest probe of each peer began after the admission was read, even if
 // no result has been posted since. One probe may have been under way then, and the prober may have
 // paused before the next.
@@ -224,6 +230,11 @@ std::optional<PlanView> plan_view(const State& state) {
     PlanView view;
     view.desired = *facts.desired;
     view.version = oldest_answering(facts);
+    // A peer may still report its doubt about a member that has been removed.
+    const auto is_doubted = [&](const ListedMember& one) { return peers_doubt(state, one.id); };
+    view.content_is_disputed = facts.judged.verdict == HashVerdict::undecided ||
+                               doubt_awaits_verdict(facts) ||
+                               std::ranges::any_of(facts.list->members, is_doubted);
     for (const ListedMember& member : facts.list->members)
         view.members.push_back(planned(state, member));
     for (const auto& [ordinal, entry] : facts.record->replicas) {
@@ -284,7 +295,8 @@ bool quorum_is_lost(const State& state) {
     if (!facts.desired || facts.desired->is_paused() || restore_holds_etcd(facts)) return false;
     // A cluster that still forms has no quorum to lose, as long as it can form.
     const bool only_founder_waits =
-        state.replica.phase == ReplicaPhase::parked && is_sole_member(facts);
+        (state.replica.phase == ReplicaPhase::parked || founding_data_may_be_damaged(facts)) &&
+        is_sole_member(facts);
     if (facts.record->stage == RecordStage::forming && founders_suffice(facts) &&
         !only_founder_waits && !volume_saw_it_form(facts))
         return false;

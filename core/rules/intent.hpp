@@ -9,6 +9,9 @@
 
 namespace quorate {
 
+// So many exits of etcd that are all alike may mean damaged data.
+inline constexpr std::uint32_t exits_of_damage = 3;
+
 // etcd should run here: the volume is claimed, the record agrees, and the agent is not asked to
 // stop. A replica that is no longer desired keeps its etcd, even after SIGTERM, until its member is
 // removed.

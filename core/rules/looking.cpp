@@ -77,7 +77,8 @@ bool wants_hashes(const State& state) {
             return true;
         return state.now >= facts.hashes_at + policy.stability_window + time_for_data(facts);
     }
-    return state.now >= facts.hashes_at + period;
+    const Span again = policy.retry_period + time_for_data(facts);
+    return state.now >= facts.hashes_at + (doubt_awaits_verdict(facts) ? again : period);
 }
 
 // Members can commit while no agent sees one of them serve. A log that was read before that would

@@ -116,6 +116,7 @@ Plan plan_membership(const PlanView& view) {
         if (plan.kind == PlanKind::remove) return plan;
     }
     if (highest(view, surplus) != nullptr) {
+        if (view.content_is_disputed) return waiting(RuleId::N14);
         if (const PlannedMember* last = highest(view, removable_surplus))
             return removal(view, *last, RuleId::N07);
         // The only voter is no longer desired: a replica that stays must join first.
@@ -170,6 +171,9 @@ const char* because(RuleId planner_rule) {
         case 12:
             return "a voter has never started and does not belong to any replica; it counts "
                    "towards the quorum but cannot vote";
+        case 13:
+            return "the voters' content differs; none is scaled down, because it may hold the only "
+                   "correct copy";
         default:
             return "not a rule for planning membership changes";
     }

@@ -37,6 +37,7 @@ struct PlanView {
     std::vector<PlannedMember> members;  // by id
     std::vector<Ordinal> asking;         // replicas that wait for admission, ascending
     std::vector<Ordinal> expelling;      // the record names a member id that is no longer listed
+    bool content_is_disputed = false;    // voters differ, and it is not known which are right
 };
 
 enum class PlanKind : std::uint8_t {

@@ -224,6 +224,7 @@ UpgradePath upgrade_path(const std::vector<Version>& running, Version target,
     if (oldest.major != target.major)
         return no_path("no way from " + etcd(oldest) + " to " + to_text(target) + " is known");
     UpgradePath path;
+    std::string missing;
     for (Version line = minor_of(oldest); line < minor_of(target); line = minor_after(line)) {
         const Version least = std::max(upgrade_floor(minor_after(line)).floor, line);
         if (oldest >= least) continue;
@@ -231,12 +232,12 @@ UpgradePath upgrade_path(const std::vector<Version>& running, Version target,
         for (const Version release : available)
             if (minor_of(release) == line && version_refusal(release).empty())
                 best = std::max(best, release);
-        if (best < least)
-            return no_path("the way from " + to_text(oldest) + " to " + to_text(target) +
-                           " leads through etcd " + way_through(line) +
-                           ", which is not here; name its binary with --through PATH");
+        if (best < least) missing += (missing.empty() ? "" : " and ") + way_through(line);
         path.steps.push_back(best);
     }
+    if (!missing.empty())
+        return no_path("the way from " + to_text(oldest) + " to " + to_text(target) +
+                       " lacks etcd " + missing + "; name each binary with --through PATH");
     path.steps.push_back(target);
     return path;
 }

@@ -57,7 +57,10 @@ void Oracles::carrying_out(std::uint8_t agent, const Command& command) {
         world_.volumes[agent].data)
         ++findings_.counts.returned;
     if (std::holds_alternative<StartEtcd>(command.body)) identities_.spawning(agent);
-    if (std::holds_alternative<SetAsideData>(command.body)) setting_aside(agent);
+    if (const auto* aside = std::get_if<SetAsideData>(&command.body)) {
+        setting_aside(agent);
+        if (aside->reason == "etcd-keeps-exiting") taken_for_damaged(agent);
+    }
     if (const auto* stamp = std::get_if<StampVolume>(&command.body)) stamping(agent, *stamp);
     if (const auto* write = std::get_if<WriteRecord>(&command.body)) writing(agent, *write);
     if (const auto* rebuild = std::get_if<RebuildEtcd>(&command.body)) rebuilding(agent, *rebuild);
@@ -283,7 +286,7 @@ void Oracles::check_evidence_of_loss(std::uint8_t agent, const View& target) {
     bool accused = false;
     for (std::uint8_t member = 0; member < Network::size; ++member)
         accused |= !world_.cluster.process(member).accused.empty();
-    if (!world_.desires(o) || !whole || doubted || accused) return;
+    if (!world_.desires(o) || !whole || doubted || accused || holds_a_term_led_twice(o)) return;
     // An agent that could not read the record decided by an older one, until the next answer.
     if (store_cut_at_[agent] + world_.config.policy.unresponsive_after > world_.kernel.now) return;
     // The agent may take the member for silent if it had no connection, or if the member served

@@ -58,6 +58,29 @@ void Oracles::rotting(std::uint8_t o) {
     looks_honest_[o] = true;
 }
 
+// No agent can tell a crash loop that outlasts `damaged_after` from damage, so it costs the volume.
+void Oracles::taken_for_damaged(std::uint8_t o) {
+    if (lost_[o] || !world_.faults.ever_took(Fault::crash_loop)) return;
+    const CommandId last = last_command_[o];
+    losing(o);
+    last_command_[o] = last;
+}
+
+// A leader that went back unnoticed may lead the same term again. Raft then takes the entries that
+// this member has from the first time for those of the second, and only S14 can find that.
+bool Oracles::holds_a_term_led_twice(std::uint8_t o) const {
+    if (!went_back_unaware()) return false;
+    const std::vector<LogEntry>& own = world_.cluster.data(o)->log;
+    return std::ranges::any_of(last_voters_, [&](std::uint8_t voter) {
+        const EtcdData* other = world_.cluster.data(voter);
+        for (std::size_t i = 0; other != nullptr && i < std::min(own.size(), other->log.size());
+             ++i)
+            if (own[i].term == other->log[i].term && own[i].payload != other->log[i].payload)
+                return true;
+        return false;
+    });
+}
+
 // Agents that know the newer record write it back. If a volume came back before that, only these
 // agents, or peers that remember its log, can show that it is old. This is judged when it starts.
 void Oracles::record_changed() {
@@ -180,10 +203,12 @@ void Oracles::recorded(const ClusterRecord& record) {
     const auto seed = static_cast<std::uint8_t>(restore.seed.value);
     const auto& data = world_.volumes[seed].data;
     last_voters_ = {seed};
-    lost_[seed] = !data || data->restored_by != record.operation->id;
+    lost_[seed] =
+        !data || data->restored_by != record.operation->id || data->damage != Damage::none;
     forgive_all();
     std::fill(saved_.begin(), saved_.end(), false);
     restored_ = installed->second.cluster;
+    restored_at_ = world_.kernel.now;
     restored_without_quorum_ = restored_without_quorum_ || restore.without_quorum;
     if (restore.without_quorum || record_was_changed_)
         restored_unaware_ = restored_;

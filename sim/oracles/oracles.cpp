@@ -274,7 +274,7 @@ void Oracles::check_content(std::uint8_t leader) {
             continue;
         if (missing++ == 0) first = write;
     }
-    if (missing == 0) return;
+    if (missing == 0 || holds_a_term_led_twice(leader)) return;
     report("S4", name(leader) + " is the leader but lacks " + std::to_string(missing) +
                      " acknowledged writes, starting with write " + std::to_string(first));
     forgive_all();  // reported once

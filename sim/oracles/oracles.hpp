@@ -91,6 +91,8 @@ class Oracles : private PartOfWorld {
     bool recoverable() const;
     // When a rebuild ended although its order had been taken back while it ran; zero: never.
     Instant rebuilt_in_vain_at() const { return rebuilt_in_vain_at_; }
+    // When the epoch of a restore was last recorded; zero: never.
+    Instant restored_at() const { return restored_at_; }
     // When an agent last asked etcd to remove a member; zero: never.
     Instant removal_asked_at() const { return removal_asked_at_; }
     // A cluster was founded beside another one, and no agent could have known.
@@ -136,6 +138,8 @@ class Oracles : private PartOfWorld {
     void report(const char* id, std::string what) { findings_.report(id, std::move(what)); }
     void stamping(std::uint8_t o, const StampVolume& stamp);
     void setting_aside(std::uint8_t o);
+    void taken_for_damaged(std::uint8_t o);
+    bool holds_a_term_led_twice(std::uint8_t o) const;
     void writing(std::uint8_t agent, const WriteRecord& write);
     void rebuilding(std::uint8_t o, const RebuildEtcd& how);
     void check_evidence_of_loss(std::uint8_t agent, const View& target);
@@ -212,6 +216,7 @@ class Oracles : private PartOfWorld {
     Desired desired_seen_;
     Instant scaled_at_;
     Instant rebuilt_in_vain_at_;
+    Instant restored_at_;
     Instant removal_asked_at_;
     std::map<std::uint64_t, Instant> removal_issued_;  // by member id
     std::array<Instant, Network::size> store_cut_at_{};

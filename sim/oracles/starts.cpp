@@ -21,7 +21,7 @@ void Oracles::starting(std::uint8_t o, const EtcdData& data) {
     // A volume that lost its history counts as lost until it has another identity. A volume that
     // begins empty under a new member id has acknowledged nothing, and raft brings it the data.
     const bool begins = data.log.empty() || ran_.count(data.id.value) == 0;
-    if (lost_[o] && data.id != lost_as_[o] && begins) lost_[o] = false;
+    if (data.id != lost_as_[o] && begins && data.damage == Damage::none) lost_[o] = false;
     ran_as_[o] = data.id;
     identities_.starting(o, data);
     check_version(o, data);

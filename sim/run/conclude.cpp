@@ -7,6 +7,7 @@
 
 #include "core/consensus/roster.hpp"
 #include "core/parked.hpp"
+#include "core/rules/quorum.hpp"
 
 namespace quorate::sim {
 namespace {
@@ -220,17 +221,23 @@ bool has_two_histories(const World& world) {
     return false;
 }
 
-// A quorum went back unnoticed and has committed other entries than this voter. It can never take
-// the leader's log, but it answers heartbeats, so no agent finds the quorum lost.
-bool voter_has_another_history(const World& world) {
+// A quorum went back unnoticed, and a voter has committed other entries than the leader. It can
+// never take the leader's log, but it answers heartbeats, so no agent finds the quorum lost.
+bool needed_voter_has_another_history(const World& world, bool recoverable) {
     const auto leader = world.cluster.able_leader();
     if (!leader || !world.oracles.went_back_unaware()) return false;
     const EtcdData& led = *world.cluster.data(*leader);
-    return std::ranges::any_of(world.cluster.process(*leader).conf, [&](const View& view) {
+    std::size_t voters = 0;
+    std::size_t apart = 0;
+    for (const View& view : world.cluster.process(*leader).conf) {
+        if (view.learner) continue;
+        ++voters;
         const EtcdData* own = world.cluster.data(view.ordinal);
-        return !view.learner && own != nullptr && own->id == view.id &&
-               own->term_at(own->commit) != led.term_at(own->commit);
-    });
+        if (own != nullptr && own->id == view.id &&
+            own->term_at(own->commit) != led.term_at(own->commit))
+            ++apart;
+    }
+    return apart > 0 && (!recoverable || voters - apart < quorum(voters));
 }
 
 std::string listed(const std::vector<std::string>& texts) {
@@ -254,9 +261,9 @@ Conclusion conclude(World& world, Operator person) {
     bool settled = settles_when_scaled(world, bound);
     // An order to rebuild may have been taken back since by a replica that holds more.
     // A removal that an agent asked for before it could know of the last loss may have taken effect
-    // since.
+    // since, and so may a restore that was committed before.
     const Instant removal = world.oracles.removal_asked_at();
-    if (world.oracles.rebuilt_in_vain_at() >= quiet ||
+    if (world.oracles.rebuilt_in_vain_at() >= quiet || world.oracles.restored_at() >= quiet ||
         (removal != Instant{} && removal < quiet + unknowable))
         recoverable = world.oracles.recoverable();
     const auto after = [&] { return world.kernel.now - quiet; };
@@ -267,7 +274,7 @@ Conclusion conclude(World& world, Operator person) {
     if (parked && world.oracles.founded_unaware()) return {Ending::parked, *parked, after()};
     if (parked && world.oracles.content_is_undecidable()) return {Ending::parked, *parked, after()};
     if (parked && has_two_histories(world)) return {Ending::parked, *parked, after()};
-    if (!parked && !recoverable && voter_has_another_history(world))
+    if (!parked && needed_voter_has_another_history(world, recoverable))
         return {Ending::parked, "a voter that the quorum needs has another history", after()};
     // After a person removed a member, it may not know of that (class operator, excuses L1).
     const bool left_by_hand = world.by_hand_at != Instant{} && !world.cluster.able_leader();

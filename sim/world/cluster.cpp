@@ -236,7 +236,10 @@ void Cluster::freeze(std::uint8_t o, bool frozen) {
     wake();
     ++topology_;
     at(o).frozen = frozen;
-    if (!frozen) at(o).up_since = kernel_.now;
+    if (frozen) return;
+    at(o).up_since = kernel_.now;
+    // It may have fallen behind before, and no new entry may come.
+    if (at(o).up() && at(o).applied < disk(o).commit) apply(o);
 }
 
 bool Cluster::rebuild(std::uint8_t o, const RebuildEtcd& how) {

@@ -187,6 +187,19 @@ void World::losing(std::uint8_t o) {
     oracles.losing(o);
 }
 
+namespace {
+
+// The order was cancelled because this volume was gone before its epoch was recorded. It has no
+// member any more, and only a salvage gets its data back.
+bool was_rebuilt_in_vain(const Volume& volume, const std::optional<ClusterRecord>& record) {
+    if (!volume.identity || !record || record->rebuild) return false;
+    const ReplicaEntry* entry = record->replicas.find(volume.identity->ordinal);
+    return record->epoch < volume.identity->epoch && entry != nullptr &&
+           entry->claim == VolumeClaim::wants_admission;
+}
+
+}  // namespace
+
 bool World::bring_volumes_back() {
     bool some = false;
     for (std::uint8_t o = 0; o < size; ++o) {
@@ -198,7 +211,7 @@ bool World::bring_volumes_back() {
         oracles.journal_lost(o);
         if (was.had_lost_before)
             oracles.rolled_back(o);
-        else
+        else if (!was_rebuilt_in_vain(volumes[o], store.record))
             oracles.came_back(o);
         some = true;
     }

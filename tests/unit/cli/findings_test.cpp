@@ -91,6 +91,14 @@ TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
         EndsWith("\nreplica 1: why\n  Quorate: waits for a person\n  next step: what to do\n"));
 }
 
+TEST_F(Problems, ADiskThatCannotTakeADefragmentationIsNamedAfterAnAlarm) {
+    MemberStatus& own = agents[1].facts.probes[Ordinal{1}].status;
+    own.alarm_nospace = true;
+    own.db_size_in_use = Bytes{100 << 20};
+    own.storage.emplace().disk_free = Bytes{40 << 20};
+    EXPECT_THAT(printed(), HasSubstr("free 101 MiB on its disk"));
+}
+
 // Replica 1 has just taken the turn of a rollout, and its etcd does not answer yet.
 struct ProblemsInARollout : Problems {
     ProblemsInARollout() {

@@ -309,6 +309,13 @@ TEST(OwnFinding, OutlivesTheRemovalOfAnotherMember) {
     EXPECT_TRUE(replica_1_is_ready(having_compared(state, {7, 7})));
 }
 
+TEST(OwnFinding, IsNotEndedByAComparisonThatNoOtherMemberAnswered) {
+    State state = hearing();
+    state.facts.own_list = state.facts.list = test::list_of(3);
+    state = next_state(having_compared(state, {7, 8, silent}), MembersSeen{test::list_of(2)});
+    EXPECT_FALSE(replica_1_is_ready(having_compared(state, {silent, 8})));
+}
+
 // Journals of releases whose agents sent no reports to each other must keep their facts.
 TEST(OwnFinding, IsNotKeptWhereAgentsSendNoReports) {
     State state = hearing();

@@ -50,6 +50,27 @@ TEST(FoldHashes, AreJudgedAsAWhole) {
     EXPECT_EQ(HashVerdict::none, judged(hashed(1, 1, 2, Revision{490}, Revision{400})));
 }
 
+// The verdict on a second comparison, after one at revision 490 in which only replica 2 had
+// compacted, to revision 400.
+HashVerdict second_verdict(Revision at, Revision compact_of_c) {
+    State state = hashed(1, 1, 2, Revision{490}, Revision{400});
+    ContentCompared again{at, {}};
+    for (const std::uint32_t ordinal : {0U, 1U})
+        again.hashes[Ordinal{ordinal}] = {test::member_id(ordinal), true, at, Revision{-1}, 1};
+    again.hashes[Ordinal{2}] = {test::member_id(2), true, at, compact_of_c, 2};
+    const CommandId id = pending(state, CompareContent{{Ordinal{0}, Ordinal{1}, Ordinal{2}}});
+    return after(state, CommandEnded{id, Done{}, again}).facts.judged.verdict;
+}
+
+TEST(FoldHashes, CountWhenTheSameCompactionsDifferAfterALaterWrite) {
+    EXPECT_EQ(HashVerdict::minority, second_verdict(Revision{491}, Revision{400}));
+}
+
+TEST(FoldHashes, DoNotCountWhileACompactionMayStillBeUnderWay) {
+    EXPECT_EQ(HashVerdict::none, second_verdict(Revision{490}, Revision{400})) << "no later write";
+    EXPECT_EQ(HashVerdict::none, second_verdict(Revision{491}, Revision{450})) << "another one";
+}
+
 TEST(FoldHashes, AreForgottenWhenMembersChange) {
     State state = hashed(1, 1, 1);
     const CommandId id = pending(state, RemoveMember{});

@@ -8,6 +8,7 @@
 #include "core/lifecycles/replica.hpp"
 #include "core/lifecycles/restart.hpp"
 #include "core/lifecycles/space.hpp"
+#include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/space.hpp"
@@ -250,6 +251,15 @@ TEST(RepeatedExits, AreNoDamageIfSomethingElseMayBeTheCause) {
         change(state);
         EXPECT_EQ("R10 -> examining", moved(turn_replica(state)));
     }
+}
+
+// The verdict on member 1 went with a change of the voters, and the next comparison gave none.
+TEST(DoubtWithoutVerdict, KeepsAReplicaFromJoining) {
+    State state = test::state();
+    state.facts.judged = {HashVerdict::none, 0, state.now};
+    ASSERT_FALSE(content_is_to_compare(state));
+    state.facts.still_doubted = {member_id(1)};
+    EXPECT_TRUE(content_is_to_compare(state));
 }
 
 // All three members have 8 GiB, and were found equal just now.

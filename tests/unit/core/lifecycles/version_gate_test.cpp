@@ -399,6 +399,11 @@ TEST(UpgradePath, NamesTheReleaseThatIsMissing) {
     EXPECT_NE(std::string::npos, path.refusal.find("3.5.x (>= 3.5.26)")) << path.refusal;
 }
 
+TEST(UpgradePath, NamesEveryReleaseThatIsMissing) {
+    const std::string refusal = upgrade_path({etcd_3_4}, etcd_3_7, {}).refusal;
+    EXPECT_NE(std::string::npos, refusal.find("3.5.x (>= 3.5.26) and 3.6.x")) << refusal;
+}
+
 TEST(UpgradePath, GoesBackByOneMinorReleaseFrom36On) {
     EXPECT_TRUE(upgrade_path({etcd_3_7}, etcd_3_6, {}).goes_back);
     EXPECT_TRUE(upgrade_path({etcd_3_7}, etcd_3_5, all_releases).steps.empty());

@@ -21,6 +21,7 @@ struct Extra {
     Version version = modern;
     std::vector<Ordinal> asking = {};
     std::vector<Ordinal> expelling = {};
+    bool is_disputed = false;
 };
 
 PlannedMember drawn(const std::string& word) {
@@ -46,6 +47,7 @@ PlanView view(std::uint32_t desired, const std::string& picture, const Extra& ex
     view.version = extra.version;
     view.asking = extra.asking;
     view.expelling = extra.expelling;
+    view.content_is_disputed = extra.is_disputed;
     std::istringstream words(picture);
     for (std::string word; words >> word;)
         view.members.push_back(drawn(word));
@@ -104,6 +106,7 @@ const Case cases[] = {
     {"N11_as_desired",                     N11, nothing, 0, view(3, "*0 V1 V2")},
     {"N11_one_is_enough",                  N11, nothing, 0, view(1, "*0")},
     {"N13_stray_voter_goes",               N13, remove,  no_replica.value, view(3, "*0 V1 V2 V?f")},
+    {"N14_no_scale_down_in_a_dispute",     N14, wait,    0, view(1, "*0 V1", {.is_disputed = true})},
     {"N12_stray_voter_that_started_stays", N12, wait,    0, view(3, "*0 V1 V2 V?")},
     {"N12_a_quiet_voter_is_waited_for",    N12, wait,    0, view(3, "*0 V1 V2q")},
     {"N12_no_request_yet",                N12, wait,    0, view(3, "*0 V1")},
@@ -116,7 +119,7 @@ INSTANTIATE_TEST_SUITE_P(Rules, PlanRow, testing::ValuesIn(cases),
                          [](const auto& row) { return std::string(row.param.name); });
 
 TEST(Plan, EachReasonOfThePlannerHasACase) {
-    for (auto rule = static_cast<int>(N01); rule <= static_cast<int>(N13); ++rule) {
+    for (auto rule = static_cast<int>(N01); rule <= static_cast<int>(N14); ++rule) {
         bool met = false;
         for (const Case& one : cases)
             met = met || static_cast<int>(one.rule) == rule;
