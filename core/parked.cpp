@@ -32,9 +32,6 @@ std::vector<Parked> parked_causes(const State& state) {
     if (state.alarm.phase == AlarmPhase::parked)
         causes.push_back(
             {ParkedBy::content, std::nullopt, state.alarm.reason, state.alarm.next_step});
-    if (state.space.phase == SpacePhase::parked)
-        causes.push_back(
-            {ParkedBy::space, std::nullopt, state.space.reason, state.space.next_step});
     if (state.replica.phase == ReplicaPhase::parked)
         causes.push_back({ParkedBy::replica, self, state.replica.reason, state.replica.next_step});
     // When the replica itself can start again, the quorum may be back, so its cause comes first.
@@ -45,6 +42,10 @@ std::vector<Parked> parked_causes(const State& state) {
             causes.end() - (first ? 1 : 0),
             {ParkedBy::quorum, std::nullopt, state.cluster.reason, state.cluster.next_step});
     }
+    // Neither a deletion nor a larger quota is possible without a quorum.
+    if (state.space.phase == SpacePhase::parked)
+        causes.push_back(
+            {ParkedBy::space, std::nullopt, state.space.reason, state.space.next_step});
     if (state.replica.phase == ReplicaPhase::rebuilding && !state.replica.reason.empty())
         causes.push_back({ParkedBy::rebuild,
                           self,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
@@ -52,6 +53,14 @@ bool may_differ_by_now(const Facts& facts) {
     });
 }
 
+// The doubt of a peer may be old or false, and only a later comparison ends it (N14).
+bool scale_down_waits_for_hearsay(const State& state) {
+    if (state.lease.phase != LeasePhase::holding || !peers_doubt_some_member(state)) return false;
+    if (state.facts.judged.verdict == HashVerdict::undecided) return false;
+    const auto view = plan_view(state);
+    return view && plan_membership(*view).rule == RuleId::N14;
+}
+
 bool wants_hashes(const State& state) {
     const Facts& facts = state.facts;
     if (in_flight<CompareContent>(state)) return false;
@@ -61,6 +70,8 @@ bool wants_hashes(const State& state) {
                           state.cluster.phase == ClusterPhase::repairing;
     if (idle && changing)
         return content_is_to_compare(state) && state.now >= facts.hashes_at + policy.retry_period;
+    if (idle && scale_down_waits_for_hearsay(state))
+        return state.now >= facts.hashes_at + policy.stability_window + time_for_data(facts);
     if (leader_of(facts) != facts.settings.self) return false;
     // A learner that is slow to catch up, a change that is refused again and again, or a stop that
     // waits for the quorum must not delay the comparison of the voters for long (L4, S14).
