@@ -17,6 +17,11 @@ node_number() {
     echo "${1#node}"
 }
 
+pods_of() {
+    # shellcheck disable=SC2059
+    printf "$node_pods" "$1"
+}
+
 is_running() {
     pid_of "$1-init" >/dev/null
 }
@@ -32,17 +37,17 @@ make_node_network() {
     local node=$1 number netns
     number=$(node_number "$node")
     netns=$cluster-$node
-    ip netns add "$netns"
+    make_netns "$netns"
     # The same MAC address each time, or the other nodes keep sending to the old one.
     in_plane ip link add "$node" type veth peer name eth0 netns "$netns" \
         address "$(printf '02:00:00:00:00:%02x' "$number")"
     in_plane ip link set "$node" master nodes up
-    in_plane ip route replace "10.244.$number.0/24" via "10.200.0.$((10 + number))"
+    in_plane ip route replace "$(pods_of "$number")" via "$node_prefix$((10 + number))"
     nsenter --net="/run/netns/$netns" ip link set lo up
-    nsenter --net="/run/netns/$netns" ip addr add "10.200.0.$((10 + number))/24" dev eth0
+    nsenter --net="/run/netns/$netns" ip addr add "$node_prefix$((10 + number))/$host_bits" dev eth0
     nsenter --net="/run/netns/$netns" ip link set eth0 up
     nsenter --net="/run/netns/$netns" ip route add default via "$api_address"
-    nsenter --net="/run/netns/$netns" sysctl --quiet --write net.ipv4.ip_forward=1
+    nsenter --net="/run/netns/$netns" sysctl --quiet --write "$forwarding"
 }
 
 # The paths of a control group, one in each hierarchy: many with version 1, one with version 2.
@@ -97,7 +102,7 @@ configure_node() {
     cat >"$dir/etc/cni/10-pods.conflist" <<END
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{
   "type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true,
-  "ipam": {"type": "host-local", "ranges": [[{"subnet": "10.244.$number.0/24"}]], "routes": [{"dst": "0.0.0.0/0"}]}}]}
+  "ipam": {"type": "host-local", "ranges": [[{"subnet": "$(pods_of "$number")"}]], "routes": [{"dst": "$all_addresses"}]}}]}
 END
     # restrict_oom_score_adj: machines that are guests often lack CAP_SYS_RESOURCE, and without it
     # runc fails to make any sandbox ("can't get final child's PID from pipe").
@@ -125,7 +130,7 @@ authorization: {mode: AlwaysAllow}
 cgroupDriver: cgroupfs
 cgroupRoot: /$cluster-$node
 clusterDNS: ["$dns_address"]
-clusterDomain: cluster.local
+clusterDomain: $domain
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
 crashLoopBackOff: {maxContainerRestartPeriod: 1s}
 evictionHard:
@@ -146,7 +151,7 @@ END
 apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 mode: iptables
-clusterCIDR: 10.244.0.0/16
+clusterCIDR: "$pod_range"
 hostnameOverride: $node
 clientConnection: {kubeconfig: /run/quorate/etc/proxy.kubeconfig}
 conntrack: {maxPerCore: 0, min: 0}
@@ -154,7 +159,7 @@ iptables: {minSyncPeriod: 100ms}
 END
     define "$node" nsenter --net="/run/netns/$cluster-$node" \
         unshare --mount --propagation slave --pid --fork --kill-child \
-        "$root/tools/kube/node-init" "$home" "$node" "10.200.0.$((10 + number))"
+        "$root/tools/kube/node-init" "$home" "$node" "$node_prefix$((10 + number))"
 }
 
 start_node() {
@@ -237,23 +242,23 @@ in_pod_network() {
 # its own.
 cut_pod() {
     local gateway
-    gateway=$(in_pod_network "$@" ip route show default | awk '{ print $3 }')
-    in_pod_network "$@" iptables-restore --wait <<-END
+    gateway=$(in_pod_network "$@" ip "-$ip_family" route show default | awk '{ print $3 }')
+    in_pod_network "$@" "$iptables-restore" --wait <<-END
 	*filter
 	-A INPUT -s $gateway -j ACCEPT
-	-A INPUT ! -i lo -s 10.244.0.0/16 -j DROP
+	-A INPUT ! -i lo -s $pod_range -j DROP
 	-A OUTPUT -d $gateway -j ACCEPT
-	-A OUTPUT ! -o lo -d 10.244.0.0/16 -j DROP
+	-A OUTPUT ! -o lo -d $pod_range -j DROP
 	COMMIT
 	END
 }
 
 heal_pod() {
-    in_pod_network "$@" iptables --wait --flush
+    in_pod_network "$@" "$iptables" --wait --flush
 }
 
 policies_are_enforced() {
-    in_node "$1" iptables --wait --list KUBE-ROUTER-FORWARD
+    in_node "$1" "$iptables" --wait --list KUBE-ROUTER-FORWARD
 }
 
 # The network itself enforces no policies. kube-router adds that as filter rules, and does nothing else here.
@@ -266,11 +271,12 @@ enforce_policies() {
     define_and_start "$node-policies" nsenter --target "$pid" --mount --pid --net -- \
         setpriv --pdeathsig KILL "$program" \
         --kubeconfig=/run/quorate/etc/admin.kubeconfig --hostname-override="$node" --run-firewall --run-router=false \
-        --run-service-proxy=false --enable-cni=false --service-cluster-ip-range=10.96.0.0/16 --health-port=0
+        --run-service-proxy=false --enable-cni=false --service-cluster-ip-range="$service_range" --health-port=0 \
+        --enable-ipv4=false --enable-ipv"$ip_family"=true
     await 30 "$node was not enforcing network policies" policies_are_enforced "$node"
 }
 
 ignore_policies() {
     stop "$1-policies"
-    in_node "$1" bash -c 'iptables-save | grep --invert-match "KUBE-\(ROUTER\|POD-FW\|NWPLCY\)" | iptables-restore --wait'
+    in_node "$1" bash -c '$0-save | grep --invert-match "KUBE-\(ROUTER\|POD-FW\|NWPLCY\)" | $0-restore --wait' "$iptables"
 }

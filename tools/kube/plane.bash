@@ -4,10 +4,40 @@
 #   10.244.N.0/24   the pods of node N
 #   10.96.0.0/16    services; those of the API and of DNS are addresses of this namespace, so pods
 #                   reach them even where kube-proxy does not work
+# With IPv6 alone these are fd00:200::/64, fd00:244:N::/64 and fd00:96::/112.
 
-api_address=10.200.0.1
-dns_address=10.96.0.10
-service_api_address=10.96.0.1
+# Sets the addresses for $ip_family, which is 4 or 6.
+choose_addresses() {
+    if ((ip_family == 6)); then
+        node_prefix=fd00:200:: service_prefix=fd00:96:: host_bits=64 all_addresses=::/0
+        pod_range=fd00:244::/32 service_range=fd00:96::/112 node_pods=fd00:244:%d::/64
+        forwarding=net.ipv6.conf.all.forwarding=1 iptables=ip6tables
+    else
+        node_prefix=10.200.0. service_prefix=10.96.0. host_bits=24 all_addresses=0.0.0.0/0
+        pod_range=10.244.0.0/16 service_range=10.96.0.0/16 node_pods=10.244.%d.0/24
+        forwarding=net.ipv4.ip_forward=1 iptables=iptables
+    fi
+    api_address=${node_prefix}1
+    dns_address=${service_prefix}10
+    service_api_address=${service_prefix}1
+}
+
+ip_family=4 domain=cluster.local
+# shellcheck source=/dev/null
+[[ ! -r $home/network ]] || . "$home/network"
+choose_addresses
+
+# An address as a URL has it.
+as_host() {
+    if [[ $1 == *:* ]]; then echo "[$1]"; else echo "$1"; fi
+}
+
+# Without the search for duplicates, which keeps an IPv6 address unusable for a second.
+make_netns() {
+    ip netns add "$1"
+    ((ip_family == 4)) || nsenter --net="/run/netns/$1" sysctl --quiet --write net.ipv6.conf.default.accept_dad=0
+}
+
 # The address of the API server that only DNS uses.
 dns_api_address=127.0.0.1
 
@@ -19,7 +49,7 @@ in_plane() {
 # The environment for programs of a person or a test: the cluster's own kubectl and helm, as administrator,
 # without a proxy.
 use_cluster() {
-    export KUBECONFIG=$home/pki/admin.kubeconfig QUORATE_KUBE_HOME=$home NO_PROXY='*' no_proxy='*'
+    export KUBECONFIG=$home/pki/admin.kubeconfig QUORATE_KUBE_HOME=$home QUORATE_KUBE_DOMAIN=$domain NO_PROXY='*' no_proxy='*'
     export PATH=$home/programs/kubernetes:$home/programs/helm:$PATH
 }
 
@@ -60,7 +90,7 @@ contexts: [{name: quorate, context: {cluster: quorate, user: quorate}}]
 clusters:
 - name: quorate
   cluster:
-    server: https://$api
+    server: https://$(as_host "$api")
     certificate-authority-data: $(base64 --wrap=0 "$pki/ca.crt")
 users:
 - name: quorate
@@ -77,7 +107,7 @@ make_pki() {
     make_key "$pki/service-accounts.key"
     openssl pkey -in "$pki/service-accounts.key" -pubout -out "$pki/service-accounts.pub"
     certificate apiserver /CN=kube-apiserver \
-        "DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local,IP:$dns_api_address,IP:$service_api_address,IP:$api_address"
+        "DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.$domain,IP:$dns_api_address,IP:$service_api_address,IP:$api_address"
     certificate admin /O=system:masters/CN=admin
     certificate dns /O=system:masters/CN=dns "" "$dns_api_address"
     certificate controllers /CN=system:kube-controller-manager
@@ -86,14 +116,14 @@ make_pki() {
 }
 
 make_plane_network() {
-    ip netns add "$cluster"
+    make_netns "$cluster"
     in_plane ip link set lo up
-    in_plane ip addr add "$service_api_address/32" dev lo
-    in_plane ip addr add "$dns_address/32" dev lo
+    in_plane ip addr add "$service_api_address" dev lo
+    in_plane ip addr add "$dns_address" dev lo
     in_plane ip link add nodes type bridge
-    in_plane ip addr add "$api_address/24" dev nodes
+    in_plane ip addr add "$api_address/$host_bits" dev nodes
     in_plane ip link set nodes up
-    in_plane sysctl --quiet --write net.ipv4.ip_forward=1
+    in_plane sysctl --quiet --write "$forwarding"
 }
 
 api_is_ready() {
@@ -126,11 +156,11 @@ define_plane() {
 
     # Port 443, so that the service `kubernetes` needs no translation of ports.
     define apiserver nsenter --net="/run/netns/$cluster" "$programs/kube-apiserver" \
-        --etcd-servers=http://127.0.0.1:2379 --bind-address=0.0.0.0 --secure-port=443 \
+        --etcd-servers=http://127.0.0.1:2379 --bind-address="${all_addresses%/0}" --secure-port=443 \
         --advertise-address="$api_address" --endpoint-reconciler-type=master-count \
-        --service-cluster-ip-range=10.96.0.0/16 --authorization-mode=Node,RBAC --allow-privileged=true \
+        --service-cluster-ip-range="$service_range" --authorization-mode=Node,RBAC --allow-privileged=true \
         --client-ca-file="$pki/ca.crt" --tls-cert-file="$pki/apiserver.crt" --tls-private-key-file="$pki/apiserver.key" \
-        --service-account-issuer=https://kubernetes.default.svc.cluster.local \
+        --service-account-issuer=https://kubernetes.default.svc."$domain" \
         --service-account-key-file="$pki/service-accounts.pub" \
         --service-account-signing-key-file="$pki/service-accounts.key" \
         --kubelet-client-certificate="$pki/admin.crt" --kubelet-client-key="$pki/admin.key" \
@@ -156,15 +186,15 @@ define_plane() {
 .:53 {
     bind $dns_address
     errors
-    ready $dns_address:8181
-    kubernetes cluster.local in-addr.arpa {
+    ready $(as_host "$dns_address"):8181
+    kubernetes $domain in-addr.arpa ip6.arpa {
         kubeconfig $pki/dns.kubeconfig
         pods insecure
         ttl 1
     }
 }
 END
-    printf 'nameserver %s\nsearch svc.cluster.local cluster.local\n' "$dns_address" >"$home/resolv.conf"
+    printf 'nameserver %s\nsearch svc.%s %s\n' "$dns_address" "$domain" "$domain" >"$home/resolv.conf"
     define dns nsenter --net="/run/netns/$cluster" "$home/programs/coredns/coredns" -conf "$home/Corefile"
     define volumes nsenter --net="/run/netns/$cluster" "$root/tools/kube/volumes" "$home"
 }
