@@ -51,7 +51,12 @@ Json metadata_of(const Resource& resource, const Names& names) {
     const Json labels = {{"app.kubernetes.io/name", "quorate"},
                          {"app.kubernetes.io/instance", names.statefulset},
                          {"app.kubernetes.io/managed-by", "quorate"}};
-    return {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels}};
+    Json metadata = {{"name", resource.name}, {"namespace", resource.space}, {"labels", labels}};
+    // Argo CD may take the instance label for its own, and would prune what no chart renders.
+    if (resource.kind != "events")
+        metadata["annotations"] = {{"argocd.argoproj.io/compare-options", "IgnoreExtraneous"},
+                                   {"argocd.argoproj.io/sync-options", "Prune=false,Delete=false"}};
+    return metadata;
 }
 
 Json new_secret(const Resource& resource, const Names& names, const char* type, const Json& data) {

@@ -51,11 +51,6 @@ std::string host_name_of(Ordinal replica) {
     return "server-" + std::to_string(replica.value) + ".quorate";
 }
 
-std::string with_port(const std::string& host, std::uint16_t port) {
-    const bool needs_brackets = host.find(':') != std::string::npos;
-    return (needs_brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
-}
-
 std::string url_of(const std::string& host, std::uint16_t port) {
     return "https://" + with_port(host, port);
 }
@@ -129,8 +124,6 @@ std::string address_towards(const std::string& other) {
         return "";
     return as_address(address_text(address)).value_or("");
 }
-
-std::string any_address() { return hold_port("::", 0) ? "::" : "0.0.0.0"; }
 
 Result<std::shared_ptr<FileDescriptor>> hold_port(const std::string& address, std::uint16_t port) {
     const AddressList at = look_up(address, port, AI_NUMERICHOST);

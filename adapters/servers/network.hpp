@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
@@ -40,8 +41,7 @@ struct Ports {
 // The name under which etcd's member list has this replica for ever (hosts_file.hpp).
 std::string host_name_of(Ordinal replica);
 
-std::string with_port(const std::string& host, std::uint16_t port);  // "[::1]:2379"
-std::string url_of(const std::string& host, std::uint16_t port);     // with https://
+std::string url_of(const std::string& host, std::uint16_t port);  // with https://
 
 // A way into a cluster, as a person names it.
 struct DoorUrl {
@@ -60,8 +60,6 @@ Result<std::string> resolve(const std::string& host);
 std::vector<std::string> interface_addresses();
 // The own address on the route to that one; empty: there is no route.
 std::string address_towards(const std::string& other);
-// What listens on all interfaces: "::", or "0.0.0.0" on a machine without IPv6.
-std::string any_address();
 
 // Listens there for as long as the result exists, and answers nothing. Refused: the port is in use.
 Result<std::shared_ptr<FileDescriptor>> hold_port(const std::string& address, std::uint16_t port);

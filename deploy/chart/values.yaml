@@ -1,5 +1,10 @@
 # These values follow vCluster's vcluster.yaml, so you can pass such a file to --values unchanged. vCluster keys that
 # are not listed here are ignored; unknown keys are refused. See docs/reference/values.md.
+
+# The name of the StatefulSet and the beginning of all other names. By default it is the name of the release, and
+# <release>-<chart or alias> where this chart is a dependency. Changing it makes another cluster.
+fullnameOverride: ""
+
 controlPlane:
   # At most one store may be enabled. The chart refuses database.* and etcd.external.
   backingStore:
@@ -137,7 +142,7 @@ policies:
     annotations: {}
     controlPlane:
       ingress: []  # additional NetworkPolicy ingress rules
-      egress: []  # if empty, outgoing traffic is unrestricted
+      egress: []  # if empty, all outgoing traffic is allowed, also in a namespace that denies by default
 
 quorate:
   image:
@@ -167,6 +172,9 @@ quorate:
     securityContext: {}  # merged into the defaults; the user is 65533
 
   initContainers: []
+
+  # true: the pods name no user or group, because the platform assigns them. auto means true on OpenShift.
+  userIsAssigned: auto
 
   # Scheduled or continuous backups, which the leader's agent makes. Changing these values restarts no replica.
   # See docs/kubernetes/backup.md#backups

@@ -215,6 +215,64 @@ class Refused(unittest.TestCase):
         self.refuses([ON], "limited to 52", release="q" * 53)
         self.assertEqual(template("--set", ON, release="q" * 52).returncode, 0)
 
+    def test_a_name_that_no_service_can_have(self):
+        for release in ("1db", "d.b"):
+            self.refuses([], "set fullnameOverride", release=release)
+        self.assertIn("StatefulSet db", objects_in(template("--set", "fullnameOverride=db", release="1db").stdout))
+
+
+class GitOps(unittest.TestCase):
+    def test_two_renderings_are_equal(self):
+        for values in VALUES.glob("*.yaml"):
+            first, second = (template("--values", values, "--set", "quorate.deployedEtcd.certificates=own")
+                             for _ in range(2))
+            self.assertEqual((first.returncode, first.stdout), (0, second.stdout), values.name)
+
+    def test_a_second_rendering_cannot_replace_the_ca_of_a_deployed_etcd(self):
+        self.assertIn("\nimmutable: true\n", objects_in(rendered(DEPLOY))["Secret q-certs"])
+
+    def test_own_claim_templates_have_the_fields_that_the_api_server_adds(self):
+        own = "controlPlane.statefulSet.persistence.volumeClaimTemplates[0]."
+        text = rendered(own + "metadata.name=data", own + "spec.resources.requests.storage=1Gi")
+        self.assertIn("- apiVersion: v1\n      kind: PersistentVolumeClaim\n", text)
+
+    def test_two_dependencies_of_one_chart_share_no_name_and_no_pod(self):
+        with tempfile.TemporaryDirectory() as directory:
+            parent = pathlib.Path(directory)
+            shutil.copytree(CHART, parent / "charts/quorate")
+            version = re.search(r"^version: (.*)", (CHART / "Chart.yaml").read_text(), re.MULTILINE)[1]
+            dependencies = [{"name": "quorate", "version": version, "alias": alias, "condition": alias + ".enabled"}
+                            for alias in ("etcd", "events")]
+            (parent / "Chart.yaml").write_text(json.dumps(
+                {"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": dependencies}))
+            made = helm("template", "shop", parent, "--kube-version", "1.33.0",
+                        "--set", "etcd.enabled=true,events.enabled=true,global.registry=theirs")
+        self.assertEqual(made.returncode, 0, made.stderr)
+        objects = objects_in(made.stdout)
+        self.assertEqual(len(objects), made.stdout.count("\nkind: "))
+        for alias in ("etcd", "events"):
+            self.assertIn(f"release: shop-{alias}\n", objects[f"StatefulSet shop-{alias}"])
+        self.assertNotIn("Service shop", objects)
+
+
+class AssignedUser(unittest.TestCase):
+    EVERY_POD = ("--set", "controlPlane.statefulSet.scheduling.podManagementPolicy=OrderedReady," + MIGRATE +
+                 ",quorate.controlPlane.command={api},quorate.backup.continuous=true,"
+                 "quorate.backup.store=file:///backup,quorate.backup.volumeClaim=backups")
+    OPENSHIFT = ("--api-versions", "security.openshift.io/v1")
+
+    def ids(self, *arguments):
+        made = template(*self.EVERY_POD, *arguments)
+        self.assertEqual(made.returncode, 0, made.stderr)
+        return re.findall(r"(?:runAsUser|runAsGroup|fsGroup): \d+", made.stdout)
+
+    def test_no_pod_names_a_user_where_the_platform_does(self):
+        self.assertEqual(self.ids(*self.OPENSHIFT), [])
+        self.assertEqual(self.ids("--set", "quorate.userIsAssigned=true"), [])
+
+    def test_a_person_can_keep_the_users_on_openshift(self):
+        self.assertIn("runAsUser: 65532", self.ids(*self.OPENSHIFT, "--set", "quorate.userIsAssigned=false"))
+
 
 class OtherStore(unittest.TestCase):
     """No cluster begins empty beside the data of the other store. Helm looks for objects in a cluster alone, so a copy

@@ -127,6 +127,9 @@ class Release(unittest.TestCase):
         self.unpack("*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)
 
+    def test_the_values_for_vcluster_are_there(self):
+        run("diff", ROOT / "deploy/vcluster-values.yaml", self.file("vcluster-values.yaml"))
+
     def test_bad_input_gets_one_line_and_changes_nothing(self):
         for build, out in ((BUILD, self.here), (self.tree, self.here / "new"), (BUILD, self.here / "no/parent")):
             done = subprocess.run([ROOT / "tools/release", "--build", build, out], capture_output=True, text=True)

@@ -18,6 +18,7 @@ kube_e2e = executable('kube_e2e',
   'scaling_test.cpp',
   'security_test.cpp',
   'statefulset_test.cpp',
+  'strict_cluster_test.cpp',
   'waiting_pods_test.cpp',
   'killed_changes_test.cpp',
   'support/cluster.cpp',
@@ -44,6 +45,7 @@ kube_cases = ':'.join(cases_in_short_runs)
 kube_runs = {
   'kube': [kube_cases],
   'kube-long': ['-' + kube_cases],
+  'kube-ipv6-long': ['StrictCluster.*', '--ip', '6', '--domain', 'corp.example'],
   'kube-1.35-long': [kube_cases, '--kube', '1.35'],
 }
 foreach name, what : kube_runs

@@ -18,10 +18,58 @@ struct Nodes : Lifecycle {
         Lifecycle::TearDown();
     }
     void drain_two_at_once(const std::string& policy);
+    void lose_nodes_with_their_volumes(const std::vector<int>& replicas);
     std::vector<std::string> stopped_;
     std::vector<std::string> cut_;
     std::vector<std::string> cordoned_;
 };
+
+// A person runs each command that `status` prints, and the one that a plan then prints.
+void follow_next_steps(const Cluster& cluster) {
+    const Words ask = cluster.plugin({"status", "--output", "json"});
+    const std::string folder = std::filesystem::path(ask.front()).parent_path();
+    const auto type = [&](const std::string& line) {
+        return run({"bash", "-c", "PATH=" + folder + ":$PATH; " + line}).out;
+    };
+    cluster.await("the printed steps to lead to a steady cluster", [&] {
+        const Json all = Json::parse(run(ask).out, nullptr, false);
+        if (!all.is_object()) return false;
+        for (const Json& problem : all["status"]["problems"]) {
+            std::string line;
+            for (const Json& word : problem["command"])
+                line += word.get<std::string>() + " ";
+            EXPECT_TRUE(line.empty() || line.starts_with("kubectl ")) << line;
+            const std::string out = type(line);
+            const std::size_t apply = out.find("kubectl quorate recover apply");
+            if (apply != out.npos) type(out.substr(apply, out.find('\n', apply) - apply));
+        }
+        return all["status"]["phase"] == "steady";
+    });
+}
+
+void Nodes::lose_nodes_with_their_volumes(const std::vector<int>& replicas) {
+    install(
+        {.set = {"controlPlane.statefulSet.persistence.volumeClaim.storageClass=node-local",
+                 "quorate.settings.quorum_lost_after=5s", "quorate.settings.survivors_wait=2s"}});
+    cluster().await_steady(3);
+    cluster().etcdctl(0, {"put", "kept", "yes"});
+    for (const int replica : replicas)
+        stopped_.push_back(cluster().node_of(replica));
+    for (const std::string& node : stopped_)
+        lab({"node-stop", node});
+    cluster().await("the pods to be missed", [&] { return !cluster().pod_is_ready(replicas[0]); });
+    follow_next_steps(cluster());
+    EXPECT_EQ(cluster().etcdctl(replicas[0], {"get", "kept"}), "kept\nyes\n");
+}
+
+TEST_F(Nodes, ThePrintedStepsReplaceAVolumeThatWasLostWithItsNode) {
+    lose_nodes_with_their_volumes({1});
+    expect_epoch_one();
+}
+
+TEST_F(Nodes, ThePrintedStepsRebuildAfterAZoneWithAMajorityWasLost) {
+    lose_nodes_with_their_volumes({1, 2});
+}
 
 TEST_F(Nodes, ALostNodeComesBack) {
     form();

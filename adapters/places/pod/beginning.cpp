@@ -63,15 +63,20 @@ std::optional<ClusterRecord> await_record(RecordStore& store, const Warn& warn) 
     }
 }
 
-// A namespace that was deleted is installed again with the same values. A replica with data must
-// start without the API server and the store.
+// A replica with data must start without the API server.
+bool would_found(const agent::AgentConfig& agent, RecordStore& store, const Warn& warn) {
+    const auto report = disk::examine({agent.paths.volume});
+    if (!report || report->shape != DiskShape::empty) return false;
+    const auto record = await_record(store, warn);
+    return !record || !is_founded(*record);
+}
+
+// A namespace that was deleted is installed again with the same values.
 Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store,
                                    const Warn& warn) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
-    const auto report = disk::examine({agent.paths.volume});
-    if (!report || report->shape != DiskShape::empty) return {};
-    if (const auto record = await_record(store, warn); record && is_founded(*record)) return {};
+    if (!would_found(agent, store, warn)) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
     return agent::check_new_cluster_beside(
         backups, "to restore it, run " + upgrade + "store=" + backups +
@@ -90,6 +95,21 @@ Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, con
         agent.restore.arguments = {"--config", agent.backup->settings.parent_path()};
         return {};
     });
+}
+
+Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& store,
+                                 const kube::Client& client, const Warn& warn) {
+    const kube::Resource claim{"v1", "persistentvolumeclaims", variable("POD_NAMESPACE"),
+                               variable("QUORATE_DEPLOYED_CLAIM")};
+    if (claim.name.empty() || !would_found(agent, store, warn)) return {};
+    const kube::Answer answer = QUORATE_TRY(client.get(claim, kube::Read::quorum, seconds(10)));
+    if (answer.status == 404) return {};
+    if (!answer.ok()) return tl::unexpected(kube::failure_of(answer, claim));
+    return refused(
+        "has the data of the deployed etcd, and this etcd would start empty; set "
+        "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd: true to copy the data, "
+        "or quorate.deployedEtcd.abandoned: true to start without it",
+        "the claim " + claim.name);
 }
 
 Result<void> fetch_beginning(const std::filesystem::path& config, const agent::Staging& staging,

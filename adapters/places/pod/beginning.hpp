@@ -6,6 +6,9 @@
 //     _SIGNED_BY, _GIVE_UP      the options of `restore plan`; lists are separated by spaces
 //     QUORATE_BEGIN_EMPTY       "true": a new cluster may begin empty although the store of its
 //                               backups, QUORATE_BACKUP_STORE, has the data of another one
+//
+// QUORATE_DEPLOYED_CLAIM names the first claim of the release's deployed etcd, unless its data is
+// migrated or abandoned. While that claim exists, no cluster is founded.
 #pragma once
 
 #include <filesystem>
@@ -13,6 +16,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
+#include "adapters/kube/client.hpp"
 #include "adapters/ports/record_store.hpp"
 #include "adapters/seed/restored_data.hpp"
 
@@ -22,6 +26,11 @@ namespace quorate::pod {
 // restore when no volume has data (row O03). Refused: a person must say how the cluster is to
 // begin.
 Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn);
+
+// Refused: this replica would help to found an empty cluster in place of the deployed etcd. Helm
+// refuses that earlier, but not where it only renders the chart.
+Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& store,
+                                 const kube::Client& client, const Warn& warn);
 
 // The agent::FetchBeginning of a pod. Reads the values again, from the ConfigMap in the directory
 // `config`, so that the next attempt uses corrected ones.

@@ -16,15 +16,26 @@ namespace {
 
 constexpr std::chrono::seconds ask_again{2};
 
+// The kubelet puts svc.DOMAIN among the search domains of every pod that uses the cluster's DNS.
+std::string cluster_domain() {
+    std::istringstream words(read_file("/etc/resolv.conf").value_or(std::nullopt).value_or(""));
+    for (std::string word; words >> word;) {
+        if (word.ends_with('.')) word.pop_back();
+        if (word.starts_with("svc.")) return word.substr(4);
+    }
+    return "cluster.local";
+}
+
 // All names that other programs may use for this pod, and those of the services, through which
 // clients connect.
 std::vector<std::string> certificate_names(const Pod& pod) {
     std::vector<std::string> names{"localhost", "127.0.0.1", "::1"};
     const std::string own = pod.name() + "." + pod.service;
+    const std::string domain = cluster_domain();
     for (const std::string& host : {own, pod.names.statefulset, pod.service})
         for (const std::string& suffix :
              {std::string(), "." + pod.names.space, "." + pod.names.space + ".svc",
-              "." + pod.names.space + ".svc.cluster.local"})
+              "." + pod.names.space + ".svc." + domain})
             names.push_back(host + suffix);
     return names;
 }

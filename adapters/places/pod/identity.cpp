@@ -1,5 +1,6 @@
 #include "adapters/places/pod/identity.hpp"
 #include <cstdlib>
+#include "adapters/base/address.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/kube/access.hpp"
 #include "adapters/kube/pod_paths.hpp"
@@ -79,11 +80,12 @@ agent::Network network_of(const Pod& pod) {
     }
     network.own_client_url = url_of("127.0.0.1", ports.client);
     network.own_peer_url = url_of("127.0.0.1", ports.peer);
+    // For Go this address includes IPv6.
     network.listen_client_url = url_of("0.0.0.0", ports.client);
     network.listen_peer_url = url_of("0.0.0.0", ports.peer);
-    network.pages = "0.0.0.0:" + std::to_string(ports.metrics);
+    network.pages = with_port(any_address(), ports.metrics);
     network.by_name = network.names_are_in_dns = true;
-    network.agent = peer::TcpPort{"0.0.0.0", ports.agent};
+    network.agent = peer::TcpPort{any_address(), ports.agent};
     return network;
 }
 

@@ -140,6 +140,8 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     keep_client_secrets(spec_.client, pod.names, spec_.config_map, *config.certificates);
     config.etcd = config.backup->etcd = etcd->path;
     config.etcd_version = etcd->version;
+    if (auto alone = check_deployed_etcd(config, *store_, *spec_.client, spec_.warn); !alone)
+        return ends_with(Exit::snapshot, alone.error());
     if (auto migrates = migration_.begin(config); !migrates)
         return ends_with(Exit::snapshot, migrates.error());
     if (auto chosen = choose_beginning(config, *store_, spec_.warn); !chosen)

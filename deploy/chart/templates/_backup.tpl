@@ -29,7 +29,7 @@
 {{- define "quorate.backupSelector" -}}
 {{ include "quorate.selector" . }}
 app.kubernetes.io/component: backup
-release: {{ .Release.Name }}
+release: {{ include "quorate.name" . }}
 {{ include "quorate.name" . }}-backup: "true"
 {{- end }}
 

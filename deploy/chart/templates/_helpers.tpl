@@ -1,16 +1,22 @@
 {{/* Names, labels and derived values that several templates share. */}}
 
-{{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters. */}}
+{{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters.
+     As a dependency the chart adds its own name or alias, because the parent may use the name of the release. */}}
 {{- define "quorate.name" -}}
-{{- if gt (len .Release.Name) 52 -}}
-{{- fail (printf "the release name %s has %d characters, but a StatefulSet's name is limited to 52; choose a shorter one" .Release.Name (len .Release.Name)) -}}
+{{- $name := .Release.Name -}}
+{{- if contains "/charts/" .Template.BasePath }}{{ $name = printf "%s-%s" $name .Chart.Name }}{{ end -}}
+{{- $name = .Values.fullnameOverride | default $name -}}
+{{- if gt (len $name) 52 -}}
+{{- fail (printf "the name %s has %d characters, but a StatefulSet's name is limited to 52; choose a shorter release name, or set fullnameOverride" $name (len $name)) -}}
+{{- else if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name) -}}
+{{- fail (printf "the name %s cannot be that of a Service, which begins with a letter and has only lowercase letters, digits and hyphens; choose another release name, or set fullnameOverride" $name) -}}
 {{- end -}}
-{{- .Release.Name -}}
+{{- $name -}}
 {{- end -}}
 
 {{- define "quorate.selector" -}}
 app.kubernetes.io/name: quorate
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "quorate.name" . }}
 {{- end -}}
 
 {{- define "quorate.labels" -}}
@@ -25,13 +31,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- define "quorate.agentSelector" -}}
 {{ include "quorate.selector" . }}
 app.kubernetes.io/component: agent
-release: {{ .Release.Name }}
+release: {{ include "quorate.name" . }}
 {{- end -}}
 
 {{- define "quorate.etcdSelector" -}}
 {{ include "quorate.selector" . }}
 app.kubernetes.io/component: etcd
-release: {{ .Release.Name }}
+release: {{ include "quorate.name" . }}
 {{- end -}}
 
 {{/* Labels of a pod: what selects it, and `labels` of the values at `path`. */}}
@@ -152,7 +158,7 @@ release: {{ .Release.Name }}
 {{- end -}}
 
 {{- define "quorate.deployedCertificates" -}}
-{{- .Values.quorate.deployedEtcd.certificates | default (printf "%s-certs" .Release.Name) -}}
+{{- .Values.quorate.deployedEtcd.certificates | default (printf "%s-certs" (include "quorate.name" .)) -}}
 {{- end -}}
 
 {{/* A Kubernetes quantity in bytes. The API server writes fractions of a byte with the suffix m. */}}
@@ -188,7 +194,9 @@ release: {{ .Release.Name }}
 
 {{/* The claim named data, from a volumeClaim of the values. */}}
 {{- define "quorate.claim" -}}
-- metadata:
+- apiVersion: v1
+  kind: PersistentVolumeClaim
+  metadata:
     name: data
   spec:
     accessModes:
@@ -199,6 +207,13 @@ release: {{ .Release.Name }}
     resources:
       requests:
         storage: {{ .size }}
+{{- end -}}
+
+{{/* Claim templates of the values. The API server adds these two fields, which GitOps tools would take for drift. */}}
+{{- define "quorate.claims" -}}
+{{- $templates := deepCopy . -}}
+{{- range $templates }}{{ $_ := merge . (dict "apiVersion" "v1" "kind" "PersistentVolumeClaim") }}{{ end -}}
+{{- toYaml $templates -}}
 {{- end -}}
 
 {{/* Where pods may run: by default, replicas prefer different nodes and zones but do not require them. */}}
@@ -241,22 +256,41 @@ topologySpreadConstraints:
 {{- end -}}
 
 {{/* Pods that may call etcd, as peers of a NetworkPolicy: those of this namespace that have the label, and
-     vCluster's control plane. Pods from inside of a virtual cluster may copy either label, but cannot get rid of
-     vCluster's mark. */}}
+     vCluster's control plane and its pod for snapshots. Pods from inside of a virtual cluster may copy each label, but
+     cannot get rid of vCluster's mark. */}}
 {{- define "quorate.clientPeers" -}}
-{{- range $key, $value := dict (printf "%s-client" (include "quorate.name" .)) "true" "app" "vcluster" -}}
+{{- range list (dict (printf "%s-client" (include "quorate.name" .)) "true") (dict "app" "vcluster") (dict "app" "vcluster-snapshot") -}}
 - podSelector:
     matchLabels:
-      {{ $key }}: {{ $value | quote }}
+      {{ toYaml . }}
     matchExpressions:
       - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
 {{ end -}}
 {{- end -}}
 
-{{/* The restricted profile, with what the values add to it. */}}
+{{/* "true" when the platform gives each pod its user id, and refuses any other. */}}
+{{- define "quorate.userIsAssigned" -}}
+{{- $wanted := toString .Values.quorate.userIsAssigned -}}
+{{- if or (eq $wanted "true") (and (ne $wanted "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) -}}true{{- end -}}
+{{- end -}}
+
+{{/* The restricted profile, with what the values add to it. Takes a list: the root, and those values. */}}
 {{- define "quorate.podSecurity" -}}
-{{- toYaml (mergeOverwrite (dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532
-    "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault")) .) -}}
+{{- $profile := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- if not (include "quorate.userIsAssigned" (first .)) -}}
+{{- $_ := merge $profile (dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532) -}}
+{{- end -}}
+{{- toYaml (mergeOverwrite $profile (last .)) -}}
+{{- end -}}
+
+{{/* The rule of a NetworkPolicy for DNS. A policy sees the port of the server's pod, which is 5353 on OpenShift. */}}
+{{- define "quorate.egressToDns" -}}
+- ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
+{{- end -}}
+
+{{/* The same for the API server, whose address a policy cannot name. 16443 is the port of MicroK8s. */}}
+{{- define "quorate.egressToApi" -}}
+- ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
 {{- end -}}
 
 {{- define "quorate.containerSecurity" -}}

@@ -4,8 +4,8 @@
 {{- $set := "controlPlane.statefulSet" -}}
 {{- $probe := "enabled failureThreshold initialDelaySeconds periodSeconds timeoutSeconds" -}}
 {{- $sections := dict
-    "" `controlPlane deletion deploy experimental exportKubeConfig external global integrations logging networking platform
-        plugin plugins policies privateNodes pro quorate rbac serviceCIDR sleep sleepMode snapshots sync telemetry`
+    "" `controlPlane deletion deploy enabled experimental exportKubeConfig external fullnameOverride global integrations
+        logging networking platform plugin plugins policies privateNodes pro quorate rbac serviceCIDR sleep sleepMode snapshots sync telemetry`
     "controlPlane." `advanced backingStore coredns distro endpoint hostPathMapper ingress proxy service serviceMonitor
         standalone statefulSet tlsRoute`
     "controlPlane.statefulSet." `annotations args command dnsConfig dnsPolicy enableServiceLinks env highAvailability
@@ -19,7 +19,7 @@
     "controlPlane.statefulSet.resources." "limits requests"
     "policies." "centralAdmission limitRange networkPolicy podSecurityStandard resourceQuota"
     "quorate." `admissionPolicy backup beginFrom clients controlPlane deployedEtcd etcd gatewayClients image initContainers monitoring
-        podDisruptionBudget settings terminationGracePeriodSeconds` -}}
+        podDisruptionBudget settings terminationGracePeriodSeconds userIsAssigned` -}}
 {{- /* Names from other charts, and keys that end up at the wrong level. */ -}}
 {{- $meant := dict
     "affinity" (printf "%s.scheduling.affinity" $set)

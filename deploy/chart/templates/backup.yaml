@@ -49,7 +49,7 @@ spec:
         {{- toYaml (dict "nodeAffinity" .) | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- include "quorate.podSecurity" $set.security.podSecurityContext | nindent 8 }}
+        {{- include "quorate.podSecurity" (list $ $set.security.podSecurityContext) | nindent 8 }}
       containers:
         - name: quorate
           image: {{ include "quorate.image" . | quote }}
@@ -148,7 +148,7 @@ spec:
             matchLabels:
               {{- include "quorate.agentSelector" $ | nindent 14 }}
   egress:
-    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- include "quorate.egressToDns" $ | nindent 4 }}
     - ports: [{port: 2379}, {port: 2381}]
       to:
         - podSelector:

@@ -31,7 +31,7 @@ spec:
   podSelector:
     matchLabels:
       {{- $own | nindent 6 }}
-  policyTypes: [Ingress{{ if $rules.egress }}, Egress{{ end }}]
+  policyTypes: [Ingress, Egress]
   ingress:
     # The other pods of this StatefulSet.
     - from:
@@ -78,10 +78,10 @@ spec:
     {{- with $rules.ingress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with $rules.egress }}
   egress:
-    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
-    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+  {{- with $rules.egress }}
+    # What every pod needs: DNS, the other pods, and the API server.
+    {{- include "quorate.egressToDns" $ | nindent 4 }}
     - to:
         - podSelector:
             matchLabels:
@@ -91,7 +91,7 @@ spec:
             matchLabels:
               {{- include "quorate.etcdSelector" $ | nindent 14 }}
         {{- end }}
-    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+    {{- include "quorate.egressToApi" $ | nindent 4 }}
     {{- if $embedded }}
     {{- $backup := include "quorate.backup" $ | fromYaml }}
     {{- with include "quorate.storePorts" $ }}
@@ -115,6 +115,9 @@ spec:
     {{- end }}
     {{- end }}
     {{- toYaml . | nindent 4 }}
+  {{- else }}
+    # Without a rule of their own, the pods could reach nothing in a namespace that denies by default.
+    - {}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -26,6 +26,11 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ $name }}]
     verbs: [get]
+  # Whether a deployed etcd of this release has data, before an empty cluster is founded.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [data-{{ $name }}-etcd-0]
+    verbs: [get]
   # The cluster record.
   - apiGroups: [""]
     resources: [configmaps]

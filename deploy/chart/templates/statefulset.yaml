@@ -38,7 +38,7 @@ spec:
     {{- range $templates }}
     {{- if eq .metadata.name "data" }}{{ $_ := set .spec.resources.requests "storage" $size }}{{ end }}
     {{- end }}
-    {{- toYaml $templates | nindent 4 }}
+    {{- include "quorate.claims" $templates | nindent 4 }}
     {{- else }}
     {{- include "quorate.claim" (merge (dict "size" $size) $claim) | nindent 4 }}
     {{- end }}
@@ -69,7 +69,7 @@ spec:
       {{- end }}
       {{- include "quorate.scheduling" (dict "scheduling" $set.scheduling "selector" (include "quorate.agentSelector" .)) | nindent 6 }}
       securityContext:
-        {{- include "quorate.podSecurity" $set.security.podSecurityContext | nindent 8 }}
+        {{- include "quorate.podSecurity" (list $ $set.security.podSecurityContext) | nindent 8 }}
       {{- with .Values.quorate.initContainers }}
       initContainers:
         {{- toYaml . | nindent 8 }}
@@ -116,6 +116,9 @@ spec:
             - name: QUORATE_DEPLOYED_GIVE_UP
               value: {{ . | quote }}
             {{- end }}
+            {{- else if not .Values.quorate.deployedEtcd.abandoned }}
+            - name: QUORATE_DEPLOYED_CLAIM
+              value: data-{{ $name }}-etcd-0
             {{- end }}
             {{- with $set.env }}
             {{- toYaml . | nindent 12 }}
@@ -224,7 +227,8 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            {{- include "quorate.containerSecurity" (mergeOverwrite (dict "runAsUser" 65533 "runAsGroup" 65533) $beside.securityContext) | nindent 12 }}
+            {{- $user := ternary dict (dict "runAsUser" 65533 "runAsGroup" 65533) (eq (include "quorate.userIsAssigned" .) "true") }}
+            {{- include "quorate.containerSecurity" (mergeOverwrite $user $beside.securityContext) | nindent 12 }}
           volumeMounts:
             - name: control-plane
               mountPath: /data/pki/etcd

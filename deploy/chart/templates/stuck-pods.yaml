@@ -45,6 +45,35 @@ subjects:
   - kind: ServiceAccount
     name: {{ $account }}
     namespace: {{ .Release.Namespace }}
+{{- with .Values.policies.networkPolicy }}
+{{- if .enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $account }}
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+    {{- with .labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "quorate.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: rollout
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- with .controlPlane.egress }}
+    {{- include "quorate.egressToDns" $ | nindent 4 }}
+    {{- include "quorate.egressToApi" $ | nindent 4 }}
+    {{- toYaml . | nindent 4 }}
+    {{- else }}
+    - {}
+    {{- end }}
+{{- end }}
+{{- end }}
 ---
 # With OrderedReady, Kubernetes never replaces a pod that is not ready, even after a rollback. This
 # Job deletes such pods. Its name follows the StatefulSet, so it runs once for each change. It is
@@ -82,7 +111,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- include "quorate.podSecurity" $set.security.podSecurityContext | nindent 8 }}
+        {{- include "quorate.podSecurity" (list $ $set.security.podSecurityContext) | nindent 8 }}
       containers:
         - name: quorate
           image: {{ include "quorate.image" . | quote }}

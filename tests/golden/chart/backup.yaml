@@ -1,14 +1,10 @@
 # Differences from one.yaml.
 # NetworkPolicy q:
-#        release: q
-# -  policyTypes: [Ingress]
-# +  policyTypes: [Ingress, Egress]
-#    ingress:
-# ...
-#                - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
-# +  egress:
-# +    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
-# +    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+#    egress:
+# -    # Without a rule of their own, the pods could reach nothing in a namespace that denies by default.
+# -    - {}
+# +    # What every pod needs: DNS, the other pods, and the API server.
+# +    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
 # +    - to:
 # +        - podSelector:
 # +            matchLabels:
@@ -16,7 +12,7 @@
 # +              app.kubernetes.io/instance: q
 # +              app.kubernetes.io/component: agent
 # +              release: q
-# +    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+# +    - ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
 # +    # The store of the backup.
 # +    - ports:
 # +        - port: 9000
@@ -34,7 +30,7 @@
 # +    resourceNames: [q-backup-key, "s3-key"]
 # +    verbs: [get]
 # StatefulSet q:
-#                value: /data/pki/etcd/client.key
+#                value: data-q-etcd-0
 # +          envFrom:
 # +            - secretRef:
 # +                name: s3-key

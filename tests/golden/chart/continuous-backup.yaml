@@ -21,6 +21,7 @@
 # +              operator: DoesNotExist
 # +            matchLabels:
 # +              app.kubernetes.io/name: prometheus
+#    egress:
 # Role q:
 #      verbs: [create]
 # +  # The key that signs backups, and the credentials of their store.
@@ -65,7 +66,7 @@ spec:
               app.kubernetes.io/component: agent
               release: q
   egress:
-    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
     - ports: [{port: 2379}, {port: 2381}]
       to:
         - podSelector:

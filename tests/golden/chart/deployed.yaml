@@ -20,7 +20,7 @@ spec:
       app.kubernetes.io/instance: q
       app.kubernetes.io/component: etcd
       release: q
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
   ingress:
     # The other pods of this StatefulSet.
     - from:
@@ -35,14 +35,22 @@ spec:
       from:
         - podSelector:
             matchLabels:
-              app: "vcluster"
+              q-client: "true"
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
         - podSelector:
             matchLabels:
-              q-client: "true"
+              app: vcluster
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+        - podSelector:
+            matchLabels:
+              app: vcluster-snapshot
+            matchExpressions:
+              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+  egress:
+    # Without a rule of their own, the pods could reach nothing in a namespace that denies by default.
+    - {}
 ---
 # Source: quorate/templates/etcd/services.yaml
 apiVersion: v1
@@ -135,7 +143,9 @@ spec:
     whenDeleted: Delete
     whenScaled: Retain
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes:

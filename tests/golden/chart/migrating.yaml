@@ -1,14 +1,10 @@
 # Differences from one.yaml.
 # NetworkPolicy q:
-#        release: q
-# -  policyTypes: [Ingress]
-# +  policyTypes: [Ingress, Egress]
-#    ingress:
-# ...
-#                - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
-# +  egress:
-# +    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
-# +    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+#    egress:
+# -    # Without a rule of their own, the pods could reach nothing in a namespace that denies by default.
+# -    - {}
+# +    # What every pod needs: DNS, the other pods, and the API server.
+# +    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
 # +    - to:
 # +        - podSelector:
 # +            matchLabels:
@@ -22,7 +18,7 @@
 # +              app.kubernetes.io/instance: q
 # +              app.kubernetes.io/component: etcd
 # +              release: q
-# +    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+# +    - ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
 # +    - to:
 # +      - ipBlock:
 # +          cidr: 10.0.0.0/8
@@ -43,6 +39,8 @@
 #          kubectl.kubernetes.io/default-container: quorate
 # ...
 #                value: /data/pki/etcd/client.key
+# -            - name: QUORATE_DEPLOYED_CLAIM
+# -              value: data-q-etcd-0
 # +            - name: QUORATE_DEPLOYED_ETCD
 # +              value: https://q-etcd-0.q-etcd-headless.ns:2379,https://q-etcd-1.q-etcd-headless.ns:2379,https://q-etcd-2.q-etcd-headless.ns:2379
 #            ports:
@@ -107,17 +105,22 @@ spec:
       from:
         - podSelector:
             matchLabels:
-              app: "vcluster"
+              q-client: "true"
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
         - podSelector:
             matchLabels:
-              q-client: "true"
+              app: vcluster
+            matchExpressions:
+              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+        - podSelector:
+            matchLabels:
+              app: vcluster-snapshot
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
   egress:
-    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
-    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    # What every pod needs: DNS, the other pods, and the API server.
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
     - to:
         - podSelector:
             matchLabels:
@@ -125,7 +128,7 @@ spec:
               app.kubernetes.io/instance: q
               app.kubernetes.io/component: etcd
               release: q
-    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+    - ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
     - to:
       - ipBlock:
           cidr: 10.0.0.0/8
@@ -253,7 +256,9 @@ spec:
     whenDeleted: Retain
     whenScaled: Retain
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes:

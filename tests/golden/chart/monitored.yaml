@@ -14,6 +14,7 @@
 # +    # The control plane's own ports are open to all.
 # +    - ports:
 # +        - port: 8443
+#    egress:
 # PodDisruptionBudget q:
 #    maxUnavailable: 1
 # -  unhealthyPodEvictionPolicy: AlwaysAllow

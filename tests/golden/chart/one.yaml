@@ -20,7 +20,7 @@ spec:
       app.kubernetes.io/instance: q
       app.kubernetes.io/component: agent
       release: q
-  policyTypes: [Ingress]
+  policyTypes: [Ingress, Egress]
   ingress:
     # The other pods of this StatefulSet.
     - from:
@@ -35,14 +35,22 @@ spec:
       from:
         - podSelector:
             matchLabels:
-              app: "vcluster"
+              q-client: "true"
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
         - podSelector:
             matchLabels:
-              q-client: "true"
+              app: vcluster
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+        - podSelector:
+            matchLabels:
+              app: vcluster-snapshot
+            matchExpressions:
+              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+  egress:
+    # Without a rule of their own, the pods could reach nothing in a namespace that denies by default.
+    - {}
 ---
 # Source: quorate/templates/pdb.yaml
 # Allows one eviction at a time. With three or more replicas, a pod that is not ready may still vote, so it is evicted
@@ -138,6 +146,11 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
+    verbs: [get]
+  # Whether a deployed etcd of this release has data, before an empty cluster is founded.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [data-q-etcd-0]
     verbs: [get]
   # The cluster record.
   - apiGroups: [""]
@@ -291,7 +304,9 @@ spec:
     whenDeleted: Retain
     whenScaled: Retain
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes:
@@ -378,6 +393,8 @@ spec:
               value: /data/pki/etcd/client.crt
             - name: ETCDCTL_KEY
               value: /data/pki/etcd/client.key
+            - name: QUORATE_DEPLOYED_CLAIM
+              value: data-q-etcd-0
           ports:
             - name: client
               containerPort: 2379

@@ -38,12 +38,17 @@ spec:
       from:
         - podSelector:
             matchLabels:
-              app: "vcluster"
+              q-client: "true"
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
         - podSelector:
             matchLabels:
-              q-client: "true"
+              app: vcluster
+            matchExpressions:
+              - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
+        - podSelector:
+            matchLabels:
+              app: vcluster-snapshot
             matchExpressions:
               - {key: vcluster.loft.sh/managed-by, operator: DoesNotExist}
     - from:
@@ -53,8 +58,8 @@ spec:
       ports:
       - port: 2379
   egress:
-    # What every pod needs: DNS, the other pods, and the API server, whose address a policy cannot name.
-    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    # What every pod needs: DNS, the other pods, and the API server.
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
     - to:
         - podSelector:
             matchLabels:
@@ -62,7 +67,34 @@ spec:
               app.kubernetes.io/instance: q
               app.kubernetes.io/component: agent
               release: q
-    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+    - ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
+    - to:
+      - ipBlock:
+          cidr: 10.0.0.0/8
+---
+# Source: quorate/templates/stuck-pods.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: q-rollout
+  namespace: ns
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    team: db
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: quorate
+      app.kubernetes.io/instance: q
+      app.kubernetes.io/component: rollout
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
+    - ports: [{port: 443}, {port: 6443}, {port: 8443}, {port: 16443}]
     - to:
       - ipBlock:
           cidr: 10.0.0.0/8
@@ -176,6 +208,11 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
+    verbs: [get]
+  # Whether a deployed etcd of this release has data, before an empty cluster is founded.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [data-q-etcd-0]
     verbs: [get]
   # The cluster record.
   - apiGroups: [""]
@@ -384,7 +421,9 @@ spec:
     whenDeleted: Delete
     whenScaled: Retain
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes:
@@ -466,6 +505,8 @@ spec:
               value: /data/pki/etcd/client.crt
             - name: ETCDCTL_KEY
               value: /data/pki/etcd/client.key
+            - name: QUORATE_DEPLOYED_CLAIM
+              value: data-q-etcd-0
             - name: TZ
               value: UTC
           ports:
@@ -557,7 +598,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-r89e291f7d
+  name: q-r144ecafae
   namespace: ns
   labels:
     app.kubernetes.io/name: quorate

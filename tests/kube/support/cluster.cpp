@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "adapters/base/address.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/pki/pki.hpp"
@@ -67,6 +68,19 @@ Words in_space(const std::string& space, Words words) {
     return words;
 }
 
+Words helm_command(const std::string& verb, const std::string& space,
+                   const Cluster::Options& options, Words set) {
+    const std::string statefulset = "controlPlane.statefulSet.";
+    set.insert(set.begin(),
+               {"controlPlane.backingStore.etcd.embedded.enabled=true",
+                statefulset + "highAvailability.replicas=" + std::to_string(options.replicas),
+                statefulset + "scheduling.podManagementPolicy=" + options.policy});
+    Words words{verb, release, source_root() + "/deploy/chart", "--namespace", space};
+    for (const std::string& value : set)
+        words.insert(words.end(), {"--set", value});
+    return words;
+}
+
 }  // namespace
 
 // --- Start and end -------------------------------------------------------------------------------
@@ -77,25 +91,23 @@ Cluster::Cluster(const std::string& name, Options options)
     kube_e2e::must_kubectl({"create", "namespace", space_});
     for (const std::string& label : options_.labels)
         kube_e2e::must_kubectl({"label", "namespace", space_, label});
+    if (!options_.objects.empty()) {
+        std::ofstream(programs_ / "objects.yaml") << options_.objects;
+        must_kubectl({"apply", "--filename", programs_ / "objects.yaml"});
+    }
     install();
 }
 
 void Cluster::install() const {
-    Words words{
-        "install",
-        release,
-        source_root() + "/deploy/chart",
-        "--namespace",
-        space_,
-        "--set",
-        "controlPlane.backingStore.etcd.embedded.enabled=true",
-        "--set",
-        "controlPlane.statefulSet.highAvailability.replicas=" + std::to_string(options_.replicas),
-        "--set",
-        "controlPlane.statefulSet.scheduling.podManagementPolicy=" + options_.policy};
-    for (const std::string& value : options_.set)
-        words.insert(words.end(), {"--set", value});
-    must_helm(words);
+    if (options_.is_only_rendered) return apply_rendered();
+    must_helm(helm_command("install", space_, options_, options_.set));
+}
+
+void Cluster::apply_rendered() const {
+    const fs::path file = programs_ / "rendered.yaml";
+    std::ofstream(file) << must_helm(helm_command("template", space_, options_, set_));
+    must_kubectl({"apply", "--filename", file, "--prune", "--selector",
+                  std::string("app.kubernetes.io/instance=") + release});
 }
 
 Cluster::~Cluster() {
@@ -114,6 +126,10 @@ void Cluster::end() const {
 }
 
 void Cluster::upgrade(const Words& set) const {
+    if (options_.is_only_rendered) {
+        set_.insert(set_.end(), set.begin(), set.end());
+        return apply_rendered();
+    }
     Words words{"upgrade",     release, source_root() + "/deploy/chart",
                 "--namespace", space_,  "--reuse-values"};
     for (const std::string& value : set)
@@ -122,7 +138,10 @@ void Cluster::upgrade(const Words& set) const {
 }
 
 void Cluster::uninstall() const {
-    must_helm({"uninstall", release, "--namespace", space_});
+    if (options_.is_only_rendered)
+        must_kubectl({"delete", "--filename", programs_ / "rendered.yaml", "--ignore-not-found"});
+    else
+        must_helm({"uninstall", release, "--namespace", space_});
     await_no_pods();
 }
 
@@ -172,7 +191,8 @@ Json Cluster::lease() const { return object(kube::authority_of({release, space_}
 Json Cluster::status(int ordinal) const {
     const std::string address = pod_address(ordinal);
     if (address.empty()) return nullptr;
-    const Json json = Json::parse(page("http://" + address + ":2381/status"), nullptr, false);
+    const Json json =
+        Json::parse(page("http://" + with_port(address, 2381) + "/status"), nullptr, false);
     return json.is_object() && json.contains("view") ? json : Json();
 }
 
@@ -402,7 +422,7 @@ std::unique_ptr<etcd::Client> Cluster::client(int ordinal) const {
             throw std::runtime_error(made.error().where + ": " + made.error().what);
     }
     const std::string host =
-        pod_name(ordinal) + "." + release + "-headless." + space_ + ".svc.cluster.local";
+        pod_name(ordinal) + "." + release + "-headless." + space_ + ".svc." + cluster_domain();
     auto made =
         etcd::Client::create({"https://" + host + ":2379", "https://" + host + ":2380"},
                              etcd::Tls{pki_ / "ca.crt", pki_ / "client.crt", pki_ / "client.key"});

@@ -22,8 +22,11 @@ class Cluster {
     struct Options {
         int replicas = 3;
         std::string policy = "Parallel";
-        Words set = {};     // KEY=VALUE of the chart, in addition to the defaults
-        Words labels = {};  // KEY=VALUE of the namespace
+        Words set = {};            // KEY=VALUE of the chart, in addition to the defaults
+        Words labels = {};         // KEY=VALUE of the namespace
+        std::string objects = {};  // YAML that is applied before the chart
+        // As by a GitOps tool: `helm template`, then `kubectl apply --prune`.
+        bool is_only_rendered = false;
     };
 
     // Returns when helm has finished. await_steady() returns when the cluster has formed.
@@ -90,12 +93,14 @@ class Cluster {
     std::string replay_output(int ordinal) const;
 
   private:
+    void apply_rendered() const;
     Ran replay(int ordinal, const Words& how) const;
     std::string pod_name(int ordinal) const;
     kube::Resource resource(const std::string& group, const std::string& kind,
                             const std::string& name) const;
 
     const Options options_;
+    mutable Words set_ = options_.set;  // with those of each upgrade, if it is only rendered
     const std::string space_;
     const TempDir pki_;  // a client's certificate of the cluster's authority
     const TempDir programs_;

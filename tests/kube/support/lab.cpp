@@ -53,6 +53,8 @@ const kube::Client& api() {
 
 bool is_here() { return !variable("QUORATE_KUBE_HOME").empty() && !variable("KUBECONFIG").empty(); }
 
+std::string cluster_domain() { return variable("QUORATE_KUBE_DOMAIN"); }
+
 Ran kubectl(Words words) { return run(with("kubectl", std::move(words))); }
 std::string must_kubectl(Words words) { return must(with("kubectl", std::move(words))); }
 std::string must_helm(Words words) { return must(with("helm", std::move(words))); }

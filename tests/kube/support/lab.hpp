@@ -21,6 +21,8 @@ using namespace test;
 // True if this program runs where a cluster is.
 bool is_here();
 
+std::string cluster_domain();  // such as cluster.local
+
 const kube::Client& api();  // as the administrator
 
 Ran kubectl(Words words);

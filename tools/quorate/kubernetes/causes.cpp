@@ -90,7 +90,7 @@ std::vector<ResourceValue> values_required_by(const std::string& message) {
 
 class Inquiry {
   public:
-    explicit Inquiry(const Cluster& cluster) : cluster_(cluster) {
+    Inquiry(const Cluster& cluster, bool has_quorum) : cluster_(cluster), has_quorum_(has_quorum) {
         std::istringstream words(cluster.spoken().flags);
         flags_.assign(std::istream_iterator<std::string>(words), {});
     }
@@ -151,17 +151,43 @@ class Inquiry {
             mentions(message, "VolumeBinding"))
             if (auto cause = not_bound(pod)) return cause;
         if (text_field(condition, "/status") != "False") return std::nullopt;
-        const char* step = mentions(message, "Insufficient")
-                               ? "add a node, or lower controlPlane.statefulSet.resources.requests "
-                                 "and delete the pod"
-                           : mentions(message, "volume node affinity") ||
-                                   mentions(message, "PersistentVolume's node")
-                               ? "bring back or uncordon a node that can reach the pod's volume"
-                               : "add or uncordon a node, or change "
-                                 "controlPlane.statefulSet.scheduling and delete the pod";
-        return pod_finding(
-            "no node can run the pod: " + message.substr(0, message.find(" preemption:")),
-            text_field(condition, "/lastTransitionTime"), step, by_kubectl({"describe", "nodes"}));
+        const auto finding = [&](const std::string& step, Words command) {
+            return pod_finding(
+                "no node can run the pod: " + message.substr(0, message.find(" preemption:")),
+                text_field(condition, "/lastTransitionTime"), step, std::move(command));
+        };
+        const Words nodes = by_kubectl({"describe", "nodes"});
+        if (mentions(message, "Insufficient"))
+            return finding(
+                "add a node, or lower controlPlane.statefulSet.resources.requests and delete the "
+                "pod",
+                nodes);
+        if (mentions(message, "non-existent persistentvolume"))
+            return finding("bring the PersistentVolume back" + without_volume(), new_volume(pod));
+        if (!mentions(message, "volume node affinity") &&
+            !mentions(message, "PersistentVolume's node") && !mentions(message, "volume zone"))
+            return finding(
+                "add or uncordon a node, or change controlPlane.statefulSet.scheduling and delete "
+                "the pod",
+                nodes);
+        // A node that is drained for maintenance comes back with its volume.
+        if (mentions(message, "were unschedulable"))
+            return finding("uncordon a node that can reach the pod's volume", nodes);
+        return finding("bring back a node that can reach the pod's volume" + without_volume(),
+                       new_volume(pod));
+    }
+
+    std::string without_volume() const {
+        return has_quorum_ ? ". The other members have all data; if the volume is lost for good, "
+                             "give the replica an empty one"
+                           : "; it may hold the only copy of some writes. Only if it is lost for "
+                             "good, give the replica an empty one";
+    }
+
+    Words new_volume(const Pod& pod) const {
+        Words words = by_kubectl({"delete", "pvc", "data-" + pod.name, "--wait=false"});
+        and_then(words, by_kubectl({"delete", "pod", pod.name, "--ignore-not-found"}));
+        return words;
     }
 
     std::optional<Finding> not_bound(const Pod& pod) {
@@ -321,6 +347,7 @@ class Inquiry {
     }
 
     const Cluster& cluster_;
+    bool has_quorum_;  // some replica is ready, so the members that run have every write
     Words flags_;
     std::map<std::string, Json> fetched_;
 };
@@ -328,7 +355,8 @@ class Inquiry {
 }  // namespace
 
 void add_causes(const Cluster& cluster, Picture& picture) {
-    Inquiry inquiry(cluster);
+    Inquiry inquiry(cluster,
+                    std::ranges::any_of(picture.status.members, &agent::MemberReport::ready));
     for (const auto& [pod, silent_because] : picture.pods) {
         const bool answers = silent_because.empty();
         auto cause = inquiry.cause_of(pod, answers);

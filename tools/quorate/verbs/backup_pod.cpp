@@ -4,6 +4,7 @@
 #include <iostream>
 #include "adapters/agent/backup.hpp"
 #include "adapters/backup/snapshot.hpp"
+#include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/machine/file_lock.hpp"
@@ -67,7 +68,7 @@ Exit run_backup_pod(const std::filesystem::path& config) {
         std::cout << line << std::endl;
     });
     const auto server = http::Server::start(
-        loop, "0.0.0.0:" + std::to_string(agent::backup_pod_port), {[&](const http::Call& call) {
+        loop, with_port(any_address(), agent::backup_pod_port), {[&](const http::Call& call) {
             if (call.path != agent::backup_pod_page) return http::Page{404, ""};
             return http::Page{200, backup.report().progress.json, "application/json"};
         }});

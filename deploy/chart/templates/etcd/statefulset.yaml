@@ -37,7 +37,7 @@ spec:
     whenScaled: Retain
   volumeClaimTemplates:
     {{- if $set.persistence.volumeClaimTemplates }}
-    {{- toYaml $set.persistence.volumeClaimTemplates | nindent 4 }}
+    {{- include "quorate.claims" $set.persistence.volumeClaimTemplates | nindent 4 }}
     {{- else }}
     {{- include "quorate.claim" $claim | nindent 4 }}
     {{- end }}
@@ -57,7 +57,7 @@ spec:
       terminationGracePeriodSeconds: 30
       {{- include "quorate.scheduling" (dict "scheduling" $set.scheduling "selector" (include "quorate.etcdSelector" .)) | nindent 6 }}
       securityContext:
-        {{- include "quorate.podSecurity" $set.security.podSecurityContext | nindent 8 }}
+        {{- include "quorate.podSecurity" (list $ $set.security.podSecurityContext) | nindent 8 }}
       containers:
         - name: etcd
           image: {{ with $set.image.registry }}{{ . }}/{{ end }}{{ $set.image.repository }}:{{ $set.image.tag }}
