@@ -52,7 +52,10 @@ void OperationChecks::stopping(std::uint8_t o) {
         if (view.ordinal != o && lives && !(has_turns && is_about_to_stop(view.ordinal))) ++others;
     }
     const bool surprised = world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > now;
-    if (others < quorum(voters) && !surprised)
+    // An agent whose clock stood still takes an old probe for a new one.
+    const bool lost_time =
+        world_.agents[o]->clock_stood_after(std::max(now - unknowable, Instant{}));
+    if (others < quorum(voters) && !surprised && !lost_time)
         findings_.report("S23", "the planned stop of " + name(o) + " leaves " +
                                     std::to_string(others) + " of " + std::to_string(voters) +
                                     " voters alive");

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/consensus/roster.hpp"
+#include "core/findings.hpp"
 #include "core/parked.hpp"
 #include "core/rules/quorum.hpp"
 
@@ -167,9 +168,17 @@ std::string carry_out(World& world, const StepAction& action) {
 
 // The replicas that the agents ask for: data that is needed lies on a volume whose replica is
 // scaled away.
-bool scale_as_asked(World& world) {
+bool scale_as_asked(World& world, bool was_recoverable) {
     const auto action = next_action(world);
-    return action && action->kind == ActionKind::scale && !carry_out(world, *action).empty();
+    if (action && action->kind == ActionKind::scale) return !carry_out(world, *action).empty();
+    // `status` offers no rebuild while replicas that were scaled away would make a quorum.
+    for (const auto& agent : world.agents) {
+        if (!agent->alive() || !was_recoverable) continue;
+        for (const Finding& finding : findings_of(diagnose(agent->state())))
+            if (finding.topic == Topic::quorum && finding.next_step.is(ActionKind::scale))
+                return !carry_out(world, *finding.next_step.action).empty();
+    }
+    return false;
 }
 // On servers a person first gives up the lost acceptors, or no agent could record a plan.
 bool take_over_as_asked(World& world) {
@@ -179,9 +188,12 @@ bool take_over_as_asked(World& world) {
 }
 bool settles_when_scaled(World& world, Span bound) {
     constexpr int enough = 8;
+    const bool was_recoverable = world.oracles.recoverable();
+    const auto acts = [&] {
+        return take_over_as_asked(world) || scale_as_asked(world, was_recoverable);
+    };
     bool settled = settles(world, bound);
-    for (int i = 0; i < enough && !settled && (take_over_as_asked(world) || scale_as_asked(world));
-         ++i)
+    for (int i = 0; i < enough && !settled && acts(); ++i)
         settled = settles(world, bound);
     return settled;
 }

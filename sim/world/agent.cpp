@@ -239,6 +239,7 @@ Instant Agent::now() {
 void Agent::set_pace(std::int64_t pace) {
     ahead_ = now() - world_.kernel.now;
     paced_since_ = world_.kernel.now;
+    if (pace_ == standing_pace) stood_until_ = world_.kernel.now;
     pace_ = pace;
     if (pace != standing_pace && pace != usual_pace)
         world_.faults.felt(pace > usual_pace ? Fault::clock_fast : Fault::clock_slow);

@@ -80,6 +80,9 @@ class Agent final : private PartOfWorld,
     static constexpr std::int64_t standing_pace = 10'000;
     void set_pace(std::int64_t pace);
     std::int64_t pace() const { return pace_; }
+    bool clock_stood_after(Instant since) const {
+        return pace_ == standing_pace || stood_until_ > since;
+    }
     Instant now() override;
     Span until_overdue(const Command& command);  // until its outcome is `unknown`
 
@@ -234,6 +237,7 @@ class Agent final : private PartOfWorld,
     Span ahead_;
     Span wall_;
     std::int64_t pace_ = usual_pace;
+    Instant stood_until_;  // by the world's clock
     Instant paced_since_;  // by the world's clock, when its clock was `ahead_` of it
     std::uint64_t life_ = 0;
     Version etcd_;            // the release that this life found installed
