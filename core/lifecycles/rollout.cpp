@@ -178,6 +178,8 @@ void park(const State& state, RolloutTurn& turn) {
     turn.next.reason = turn.detail = why_stuck(state);
     turn.next.next_step = {"repair that replica, and the restart goes on; or run",
                            StepAction{ActionKind::abort_operation}};
+    // A rollout that goes back already cannot be aborted.
+    if (!is_open(state)) turn.next.next_step = {"repair that replica, and the restart goes on"};
 }
 
 using namespace lifecycle;
