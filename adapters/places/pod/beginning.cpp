@@ -64,11 +64,14 @@ std::optional<ClusterRecord> await_record(RecordStore& store, const Warn& warn) 
 }
 
 // A replica with data must start without the API server.
-bool would_found(const agent::AgentConfig& agent, RecordStore& store, const Warn& warn) {
+bool volume_is_empty(const agent::AgentConfig& agent) {
     const auto report = disk::examine({agent.paths.volume});
-    if (!report || report->shape != DiskShape::empty) return false;
+    return report && report->shape == DiskShape::empty;
+}
+
+bool cluster_is_founded(RecordStore& store, const Warn& warn) {
     const auto record = await_record(store, warn);
-    return !record || !is_founded(*record);
+    return record && is_founded(*record);
 }
 
 // A namespace that was deleted is installed again with the same values.
@@ -76,7 +79,7 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
                                    const Warn& warn) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
-    if (!would_found(agent, store, warn)) return {};
+    if (!volume_is_empty(agent) || cluster_is_founded(store, warn)) return {};
     const std::string upgrade = "helm upgrade with --reuse-values --set quorate.beginFrom.";
     return agent::check_new_cluster_beside(
         backups, "to restore it, run " + upgrade + "store=" + backups +
@@ -101,10 +104,11 @@ Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& s
                                  const kube::Client& client, const Warn& warn) {
     const kube::Resource claim{"v1", "persistentvolumeclaims", variable("POD_NAMESPACE"),
                                variable("QUORATE_DEPLOYED_CLAIM")};
-    if (claim.name.empty() || !would_found(agent, store, warn)) return {};
-    const kube::Answer answer = QUORATE_TRY(client.get(claim, kube::Read::quorum, seconds(10)));
-    if (answer.status == 404) return {};
-    if (!answer.ok()) return tl::unexpected(kube::failure_of(answer, claim));
+    if (claim.name.empty() || !volume_is_empty(agent)) return {};
+    const auto answer = client.get(claim, kube::Read::quorum, seconds(10));
+    if ((answer && answer->status == 404) || cluster_is_founded(store, warn)) return {};
+    if (!answer) return tl::unexpected(answer.error());
+    if (!answer->ok()) return tl::unexpected(kube::failure_of(*answer, claim));
     return refused(
         "has the data of the deployed etcd, and this etcd would start empty; set "
         "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd: true to copy the data, "
