@@ -196,6 +196,11 @@ TEST(PeersDoubt, IsNotEndedByAnAgreementThatOnlyAnEarlierLifeHeard) {
     EXPECT_TRUE(peers_doubt(back_with_a_clock_that_stood_still(), test::member_id(1)));
 }
 
+TEST(PeersDoubt, IsNotEndedByThatAgreementAfterASleep) {
+    const State woken = next_state(back_with_a_clock_that_stood_still(), TimerFired{}, hours(1));
+    EXPECT_TRUE(peers_doubt(woken, test::member_id(1)));
+}
+
 TEST(PeersDoubt, IsNotEndedByAnOlderAgreementThatIsReportedAgain) {
     PeerReported again = agreeing(2, 2);
     again.report.content->age = seconds(10);
