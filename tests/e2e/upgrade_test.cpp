@@ -159,7 +159,7 @@ TEST_F(UpgradeFromOldRelease, An35BelowTheFloorIsRefusedAndGoesThrough3526) {
     const auto ids = form_with(etcd_3_5_old).member_ids(3);
     Ran ran = upgrade(etcd_3_6);
     EXPECT_EQ(ran.status, 2);
-    EXPECT_TRUE(has(ran.err, "leads through etcd 3.5.x (>= 3.5.26)")) << ran.err;
+    EXPECT_TRUE(has(ran.err, "lacks etcd 3.5.x (>= 3.5.26)")) << ran.err;
     expect_all_run(etcd_3_5_old, ids);
     ran = upgrade(etcd_3_6, through({etcd_3_5}));
     EXPECT_EQ(ran.status, 0) << ran.err;
@@ -172,7 +172,7 @@ TEST_F(Upgrade, AMinorReleaseIsNotLeftOut) {
     cluster().await("the release", [&] { return !(before = version_of(0)).empty(); });
     const Ran ran = upgrade(etcd_3_6);
     EXPECT_EQ(ran.status, 2);
-    EXPECT_TRUE(has(ran.err, "leads through etcd 3.5.x (>= 3.5.26)")) << ran.err;
+    EXPECT_TRUE(has(ran.err, "lacks etcd 3.5.x (>= 3.5.26)")) << ran.err;
     expect_all_run(before, ids);
 }
 
