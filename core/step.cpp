@@ -215,7 +215,7 @@ class Stepping {
         bool work = work_is_visible(state_);
         if (state_.lease.phase == LeasePhase::holding && view) {
             const Plan plan = plan_membership(*view);
-            // The next holder might scale down before it has heard that the voters differ (N14).
+            // The next holder might scale down before it knows that the voters differ (N14).
             work = (plan.kind != PlanKind::nothing && plan.kind != PlanKind::wait) ||
                    plan.rule == RuleId::N14 || doubt_is_work(state_) || space_is_work(state_);
         }

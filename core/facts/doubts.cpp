@@ -32,7 +32,7 @@ const ContentFound* finding_of(const PeerFact& peer, const Facts& facts) {
 // be older than the first instant of this agent's clock, so no instant stands for "never".
 //
 // The clock may have missed the time between two lives of this agent. So a finding that only an
-// earlier life has heard cannot be ordered against `doubter`'s, if this life has heard that.
+// earlier life received cannot be ordered against `doubter`'s, if this life received that.
 std::optional<Instant> agreed_at(const Facts& facts, MemberId id,
                                  const PeerFact* doubter = nullptr) {
     const auto is_remembered = [&](const PeerFact& peer) {

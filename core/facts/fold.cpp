@@ -259,7 +259,7 @@ void note_sleep(State& state, Instant now) {
     if (!overslept(state, now)) return;
     facts.slept_at = now;
     facts.list_current = false;
-    // What an earlier life has heard is about to look new, and must then end no doubt.
+    // What an earlier life received is about to look new, and must then end no doubt.
     for (auto& [ordinal, peer] : facts.peers)
         if (peer.report.content && peer.content_at <= facts.started_at)
             peer.report.content->agreed.clear();

@@ -192,7 +192,7 @@ State back_with_a_clock_that_stood_still() {
     return next_state(state, doubting(0, 1, seconds(5)));
 }
 
-TEST(PeersDoubt, IsNotEndedByAnAgreementThatOnlyAnEarlierLifeHeard) {
+TEST(PeersDoubt, IsNotEndedByAnAgreementThatOnlyAnEarlierLifeReceived) {
     EXPECT_TRUE(peers_doubt(back_with_a_clock_that_stood_still(), test::member_id(1)));
 }
 
