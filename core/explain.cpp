@@ -114,7 +114,7 @@ struct Seen {
         return "the local etcd lists " + std::to_string(seen.list.members.size()) + " members";
     }
     std::string operator()(const EtcdExited& seen) const {
-        // The status of an adopted etcd is not known.
+        // The status of a reattached etcd is not known.
         const std::string how =
             seen.exit.signal != 0  ? " with signal " + std::to_string(seen.exit.signal)
             : seen.exit.status < 0 ? ""

@@ -7,7 +7,7 @@
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/parked.hpp"
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
@@ -208,7 +208,7 @@ std::optional<Finding> of_own_replica(const State& state) {
     if (departing(facts))
         return work(self, {}, "the replica is being scaled down",
                     "removes the member and stops etcd");
-    if ((!facts.etcd_running || adoption_of(state) == Adoption::wait) &&
+    if ((!facts.etcd_running || reattachment_of(state) == Reattachment::wait) &&
         (!facts.record_known || !facts.desired || facts.record_unwritten))
         return Finding{Topic::replica,
                        self,

@@ -21,8 +21,8 @@
 #include "core/lifecycles/rollout.hpp"
 #include "core/lifecycles/space.hpp"
 #include "core/lifecycles/volume.hpp"
-#include "core/rules/adoption.hpp"
 #include "core/rules/content.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/looking.hpp"
 #include "core/rules/membership_plan.hpp"
@@ -78,8 +78,8 @@ class Stepping {
     bool turn_all() {
         const Ordinal self = state_.facts.settings.self;
         bool moved = apply(Machine::replica, state_.replica, turn_replica(state_), self);
-        if (etcd_is_adopted(state_) && state_.process.phase == ProcessPhase::stopped)
-            note_adoption();
+        if (etcd_is_reattached(state_) && state_.process.phase == ProcessPhase::stopped)
+            note_reattachment();
         moved |= apply(Machine::volume, state_.volume, turn_volume(state_), self);
         moved |= apply(Machine::process, state_.process, turn_process(state_), self);
         const bool halted = !state_.facts.halted_because.empty();
@@ -95,7 +95,7 @@ class Stepping {
     }
 
     // From here on the facts are those that a start by this agent would have left.
-    void note_adoption() {
+    void note_reattachment() {
         state_.facts.stamped = state_.facts.found_etcd->identity->nonce;
         state_.facts.disk.reset();
     }

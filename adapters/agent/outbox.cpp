@@ -392,7 +392,7 @@ Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {
     process::Spec spec;
     spec.log = config_.paths.etcd_log;
     spec.pid_file = config_.paths.etcd_pid;
-    etcd_ = QUORATE_TRY(process::Child::adopt(
+    etcd_ = QUORATE_TRY(process::Child::reattach(
         loop_, *found, std::move(spec), [this](const ChildExit& exit) { etcd_exited(exit); }));
     etcd_trusts_ = last_etcd_start(config_.paths).trusted_cas;
     prober_.own_runs(true);

@@ -104,7 +104,7 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
             return compare();
         case BackupTask::resume:
             return resume();
-        case BackupTask::adopt:
+        case BackupTask::switch_chain:
             follow(std::exchange(next_tail_, nullptr));
             if (!options_.rules.snapshots_only)
                 spool_.note(tail_->position(report_.stored_until()));

@@ -91,7 +91,7 @@ class ContinuousBackup final : public BackupPorts {
     std::unique_ptr<store::ObjectStore> store_;  // the first send_spool that succeeds has opened it
     Source source_;
     Tail tail_;        // null: no chain is followed
-    Tail next_tail_;   // that waits to be adopted
+    Tail next_tail_;   // that waits for the switch
     Revision stored_;  // the store has taken the changes of `tail_` up to here
 
     StoreTask store_task_;  // is the last member, because it waits for its thread

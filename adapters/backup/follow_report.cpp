@@ -37,7 +37,7 @@ BackupTask kind_of_task(BackupTask task) {
 bool is_rare_task(std::optional<BackupTask> task) {
     using enum BackupTask;
     return !task || task == take_snapshot || task == drill || task == note_drill || task == prune ||
-           task == adopt || task == resume || task == leave;
+           task == switch_chain || task == resume || task == leave;
 }
 
 }  // namespace

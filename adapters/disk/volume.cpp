@@ -308,7 +308,7 @@ Result<void> refuse_unfit(const fs::path& prepared) {
     return refused("the prepared directory is incomplete: " + why, prepared.string());
 }
 
-Result<void> adopt_prepared(const Volume& volume, const fs::path& prepared) {
+Result<void> move_prepared_in(const Volume& volume, const fs::path& prepared) {
     const fs::path data_directory = data_directory_of(volume);
     const fs::path data = data_of(volume);
     if (present(data)) return refused("already contains data; set it aside first", data.string());
@@ -374,8 +374,8 @@ fs::path workplace(const Volume& volume) {
     return on_one_mount(etcd.path, volume.root) ? volume.root : folder_inside(etcd);
 }
 
-Result<void> adopt(const Volume& volume, const fs::path& prepared) {
-    return guarded(volume.root, [&] { return adopt_prepared(volume, prepared); });
+Result<void> move_in(const Volume& volume, const fs::path& prepared) {
+    return guarded(volume.root, [&] { return move_prepared_in(volume, prepared); });
 }
 
 }  // namespace quorate::disk

@@ -102,13 +102,13 @@ struct Upgrade {
 // has its copy. Refused while the db is in use, and when the copy would leave too little space.
 Result<std::string> keep_before_upgrade(const Volume& volume, const Upgrade& upgrade);
 
-// Where a data directory can be prepared for adopt(): on the file system of etcd's data.
+// Where a data directory can be prepared for move_in(): on the file system of etcd's data.
 std::filesystem::path workplace(const Volume& volume);
 
 // Moves the contents of a prepared data directory into place as the data of this volume. Refused
 // when there is data already, and when the prepared directory is not whole. With a db that does not
 // match its WAL, etcd starts healthy, but every member that joins it stays empty
 // (docs/etcd-facts.md#empty-joiner).
-Result<void> adopt(const Volume& volume, const std::filesystem::path& prepared);
+Result<void> move_in(const Volume& volume, const std::filesystem::path& prepared);
 
 }  // namespace quorate::disk

@@ -283,7 +283,7 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     }
 
     bool has_ended() const {
-        if (adopted) return adopted->ends_within(Span{});
+        if (reattached) return reattached->ends_within(Span{});
         siginfo_t info{};
         return ::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
                info.si_pid == pid;
@@ -291,7 +291,7 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
 
     // The child is the leader of its process group. Until it is reaped, its pid names the group.
     void kill_group() const {
-        if (!adopted) ::kill(-pid, SIGKILL);
+        if (!reattached) ::kill(-pid, SIGKILL);
     }
 
     // Reads what the child wrote just before its end.
@@ -304,7 +304,7 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     // so a wait on that would return at once.
     Ending reap() {
         alive = false;
-        if (adopted) return Ending{unknown_status, 0, asked_to_stop};
+        if (reattached) return Ending{unknown_status, 0, asked_to_stop};
         siginfo_t info{};
         while (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED) < 0 && errno == EINTR) {
         }
@@ -351,7 +351,7 @@ struct Child::Running : std::enable_shared_from_this<Child::Running> {
     Descriptor output;
     std::optional<OutputSpool> spool;  // instead of `output`, if the process outlives the agent
     Timer spool_timer;
-    std::optional<RecordedProcess> adopted;
+    std::optional<RecordedProcess> reattached;
     std::array<char, kReadSize> buffer{};
     OnExit on_exit;
 };
@@ -381,15 +381,15 @@ Result<std::unique_ptr<Child>> Child::spawn(Loop& loop, Spec spec, OnExit on_exi
     return std::unique_ptr<Child>(new Child(std::move(running)));
 }
 
-Result<std::unique_ptr<Child>> Child::adopt(Loop& loop, RecordedProcess process, Spec spec,
-                                            OnExit on_exit) {
+Result<std::unique_ptr<Child>> Child::reattach(Loop& loop, RecordedProcess process, Spec spec,
+                                               OnExit on_exit) {
     spec.outlives_agent = true;
     auto running = std::make_shared<Running>(loop, spec, std::move(on_exit));
     running->pid = process.pid();
     const int pidfd = ::fcntl(process.pidfd(), F_DUPFD_CLOEXEC, 0);
     if (const int error = pidfd < 0 ? errno : running->watch.open(pidfd); error != 0)
         return cannot("monitor the running process", error, spec.pid_file.string());
-    running->adopted = std::move(process);
+    running->reattached = std::move(process);
     running->follow_spool();
     running->wait_for_end();
     return std::unique_ptr<Child>(new Child(std::move(running)));
@@ -414,7 +414,8 @@ std::vector<std::string> Child::last_lines() const { return running_->tail.lines
 Result<void> Child::signal(int number) {
     const std::string where = "process " + std::to_string(running_->pid);
     if (!running_->alive) return refused("has already exited", where);
-    if (running_->adopted ? !running_->adopted->signal(number) : ::kill(running_->pid, number) != 0)
+    if (running_->reattached ? !running_->reattached->signal(number)
+                             : ::kill(running_->pid, number) != 0)
         return cannot("send signal " + std::to_string(number), errno, where);
     if (number == SIGTERM || number == SIGINT) running_->asked_to_stop = true;
     return {};

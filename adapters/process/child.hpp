@@ -9,7 +9,8 @@
 // - Its output goes into a log file and a short tail for classification, or to the agent's own
 //   output.
 // - Processes that it started end with it, unless they left its process group.
-// - Its pid, start time and boot are recorded before its program runs. So a later agent can adopt
+// - Its pid, start time and boot are recorded before its program runs. So a later agent can
+// reattach
 //   or end it (recorded_process.hpp), and never mistakes another process that got the same pid.
 //
 // Needs Linux 5.4 (pidfd). To be used only on the thread that runs the loop.
@@ -57,8 +58,8 @@ class Child {
 
     // Supervises a process that an earlier agent spawned with this log and pid file to outlive it.
     // Only a parent learns an exit status, so the class of the exit is read from the output alone.
-    static Result<std::unique_ptr<Child>> adopt(Loop& loop, RecordedProcess process, Spec spec,
-                                                OnExit on_exit);
+    static Result<std::unique_ptr<Child>> reattach(Loop& loop, RecordedProcess process, Spec spec,
+                                                   OnExit on_exit);
 
     Child(const Child&) = delete;
     Child& operator=(const Child&) = delete;

@@ -115,7 +115,7 @@ class Rebuilding {
     Result<void> swap() {
         if (auto aside = disk::set_aside(volume_, {"replaced-by-rebuild", clock::wall()}); !aside)
             return tl::unexpected(aside.error());
-        if (auto adopted = disk::adopt(volume_, restored()); !adopted) return adopted;
+        if (auto moved = disk::move_in(volume_, restored()); !moved) return moved;
         std::error_code ignored;
         fs::remove_all(work(), ignored);
         return stamp();

@@ -178,7 +178,7 @@ Result<bool> install_data(const disk::Volume& volume, const InstallData& command
     // Before the move: under the former identity, the restored data would pass for the old data if
     // the restore is cancelled after a crash here.
     QUORATE_TRY(disk::stamp(volume, command.identity));
-    if (!is_installed) QUORATE_TRY(disk::adopt(volume, paths.restored));
+    if (!is_installed) QUORATE_TRY(disk::move_in(volume, paths.restored));
     return true;
 }
 

@@ -119,7 +119,7 @@ bool is_sole_member(const Facts& facts) {
         });
 }
 
-bool awaits_adoption(const State& state) {
+bool awaits_reattachment(const State& state) {
     return state.facts.found_etcd && state.replica.phase != ReplicaPhase::serving;
 }
 

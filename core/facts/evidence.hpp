@@ -76,8 +76,9 @@ bool is_founder(const ClusterRecord& record, Ordinal ordinal);
 // its data stays where it is.
 bool is_sole_member(const Facts& facts);
 
-// An etcd was found running and is not adopted yet. The report of the volume is needed to judge it.
-bool awaits_adoption(const State& state);
+// An etcd was found running and is not reattached yet. The report of the volume is needed to judge
+// it.
+bool awaits_reattachment(const State& state);
 
 // The last exit of etcd said that its member was removed.
 bool etcd_was_removed(const Facts& facts);

@@ -52,7 +52,7 @@ void note_service(State& state) {
         // How far the log of a running etcd reaches is only certain while no member can commit
         // (S7). Kept until the next loss of quorum, it would hide the writes that were acknowledged
         // in between.
-        if (facts.etcd_running && facts.disk && facts.disk->in_use && !awaits_adoption(state))
+        if (facts.etcd_running && facts.disk && facts.disk->in_use && !awaits_reattachment(state))
             facts.disk.reset();
     } else if (!facts.none_serves_since) {
         facts.none_serves_since = state.now;

@@ -67,7 +67,7 @@ struct FoldResult {
     void operator()(const Nothing&) const {}
     void operator()(const DiskReport& report) const {
         if (done) state.facts.reach = reach_of(report);
-        if (done && (!state.facts.etcd_running || awaits_adoption(state)))
+        if (done && (!state.facts.etcd_running || awaits_reattachment(state)))
             state.facts.disk = report;
         // A running etcd's volume is read only while quorum is lost. Once a member serves again,
         // the report is outdated (S7).

@@ -168,7 +168,7 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<Run, Run> rules[] = {
     // id while      when                   do                  then       because
-    {Q04, starting,  has_next_chain,        run<adopt>,         following, "the store has a snapshot to go on from"},
+    {Q04, starting,  has_next_chain,        run<switch_chain>,  following, "the store has a snapshot to go on from"},
     {Q05, starting,  send_is_due,           run<send_spool>,    starting,  "sends what is left in the spool"},
     {Q06, starting,  last_send_ended,       nothing,            stopped,   "the backup ends; what the store lacks stays in the spool"},
     {Q07, starting,  member_is_needed,      run<connect>,       starting,  "looks for a member that serves"},

@@ -5,9 +5,9 @@
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/lifecycles/table.hpp"
-#include "core/rules/adoption.hpp"
 #include "core/rules/backoff.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
@@ -18,7 +18,7 @@ namespace {
 
 bool etcd_is_wanted(const State& state) { return wants_etcd(state); }
 bool etcd_is_unwanted(const State& state) { return !wants_etcd(state); }
-bool adoption_fails(const State& state) { return adoption_of(state) == Adoption::stop; }
+bool reattachment_fails(const State& state) { return reattachment_of(state) == Reattachment::stop; }
 bool start_is_under_way(const State& state) { return in_flight<StartEtcd>(state); }
 bool etcd_is_gone(const State& state) { return !state.facts.etcd_running; }
 bool etcd_has_exited(const State& state) {
@@ -106,8 +106,8 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<ProcessState> rules[] = {
     // id  while        when              do               then         because
-    {P11,  stopped,     etcd_is_adopted,  forget_failures, starting,    "supervises the etcd that is already running"},
-    {P12,  stopped,     adoption_fails,   stop_etcd,       draining,    "etcd is already running, but not on the volume that the record confirms, or the agent is stopping; stops etcd"},
+    {P11,  stopped,     etcd_is_reattached, forget_failures, starting,    "supervises the etcd that is already running"},
+    {P12,  stopped,     reattachment_fails, stop_etcd,       draining,    "etcd is already running, but not on the volume that the record confirms, or the agent is stopping; stops etcd"},
     {P01,  stopped,     etcd_is_wanted,   start_etcd,      starting,    "starts etcd"},
     {wait, starting,    start_is_under_way},
     {P03,  starting,    etcd_has_exited,  note_exit,       backing_off, "etcd exited before it started serving; waits longer before the next start"},

@@ -8,7 +8,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/looking.hpp"
 #include "core/rules/operations.hpp"
@@ -54,9 +54,11 @@ bool another_is_rebuilt_from(const State& state) {
 
 // While examining, with an etcd that an earlier life of this agent has started.
 
-bool found_etcd_is_own(const State& state) { return adoption_of(state) == Adoption::adopt; }
+bool found_etcd_is_own(const State& state) {
+    return reattachment_of(state) == Reattachment::reattach;
+}
 bool found_etcd_is_unconfirmed(const State& state) {
-    return adoption_of(state) == Adoption::examine && !in_flight<ExamineDisk>(state) &&
+    return reattachment_of(state) == Reattachment::examine && !in_flight<ExamineDisk>(state) &&
            retry_is_due(state) && state.now >= may_examine_at(state);
 }
 
@@ -392,7 +394,7 @@ constexpr Rule<ReplicaState, View> found(ReplicaPhase then) {
 // clang-format off
 constexpr Rule<ReplicaState, View> rules[] = {
     // id  while               when                           do                   then                because
-    {J03,  examining,          found_etcd_is_own,             serve,               serving,            "etcd is already running, on the volume that the record confirms; adopts it"},
+    {J03,  examining,          found_etcd_is_own,             serve,               serving,            "etcd is already running, on the volume that the record confirms; reattaches it"},
     {J04,  examining,          found_etcd_is_unconfirmed,     examine,             examining,          "etcd is already running, but the record does not confirm its volume; reads the volume's copy of the record"},
 
     // Otherwise the volume table (core/rules/volume_table.cpp) decides. Its row, or the version gate

@@ -7,7 +7,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/generation.hpp"
 #include "core/lifecycles/table.hpp"
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
@@ -32,8 +32,8 @@ bool generation_is_unwanted(const State& state) {
            facts.desired->includes(facts.settings.self);
 }
 // Until then the agent may know too little to judge whether the quorum needs that etcd.
-bool adoption_is_pending(const State& state) {
-    return adoption_of(state) != Adoption::none && state.facts.halted_because.empty();
+bool reattachment_is_pending(const State& state) {
+    return reattachment_of(state) != Reattachment::none && state.facts.halted_because.empty();
 }
 bool agent_is_stopping(const State& state) { return state.facts.stop_requested; }
 bool stop_is_unwanted(const State& state) {
@@ -228,7 +228,7 @@ using enum RuleId;
 constexpr Rule<RestartState> rules[] = {
     // id  while     when                        do         then, and because
     {wait, idle,     agent_is_stopping},
-    {wait, idle,     adoption_is_pending},
+    {wait, idle,     reattachment_is_pending},
     {Y01,  idle,     stop_is_deferred,           note_time, waiting,
            "the agent was asked to stop; etcd serves until the quorum can spare it"},
     {Y02,  idle,     generation_is_unwanted,     note_time, waiting,

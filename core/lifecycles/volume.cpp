@@ -5,7 +5,7 @@
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/lifecycles/table.hpp"
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "core/rules/record_edits.hpp"
 
 namespace quorate {
@@ -19,7 +19,7 @@ bool claim_is_unwanted(const State& state) {
 }
 bool claim_is_wanted(const State& state) { return !claim_is_unwanted(state); }
 bool claim_is_inherited(const State& state) {
-    return etcd_is_adopted(state) && own_entry(state.facts) != nullptr;
+    return etcd_is_reattached(state) && own_entry(state.facts) != nullptr;
 }
 bool retry_is_due(const State& state) { return state.now >= state.volume.retry_at; }
 // When a founder wrote that its volume is empty, it announced the nonce as well.
@@ -109,7 +109,7 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<VolumeState> rules[] = {
     // id  while       when                     do               then        because
-    {V14,  open,       claim_is_inherited,      inherit_claim,   claimed,    "the nonce of the adopted etcd stays valid until etcd exits"},
+    {V14,  open,       claim_is_inherited,      inherit_claim,   claimed,    "the nonce of the reattached etcd stays valid until etcd exits"},
     {wait, open,       claim_is_unwanted},
     {wait, open,       record_is_busy},
     {V12,  open,       next_nonce_is_announced, stamp_next,      stamping,   "the record already has a nonce for this start; writes the nonce to the volume"},

@@ -27,11 +27,11 @@ enum class BackupTask : std::uint8_t {
     connect,      // finds a member that serves
     read_member,  // for some seconds; then compares the member's users with the snapshot's
     write_spool,
-    write_store,  // past the spool
-    compare,      // the hash of the chain with the member's
-    resume,       // follows the chain that the spool names
-    adopt,        // follows the chain that look_up or take_snapshot has prepared
-    leave,        // forgets the chain
+    write_store,   // past the spool
+    compare,       // the hash of the chain with the member's
+    resume,        // follows the chain that the spool names
+    switch_chain,  // follows the chain that look_up or take_snapshot has prepared
+    leave,         // forgets the chain
 
     // These use the store, which may hang for longer than etcd keeps its changes. So they may
     // report with a later event, and other tasks run meanwhile. Only one of them runs at a time.

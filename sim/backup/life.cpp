@@ -328,7 +328,8 @@ class BackupWorld final : BackupPorts {
             chain =
                 Chain{position_->id, position_->written, position_->written, position_->written};
         }
-        if (task == BackupTask::adopt) position_ = chain = std::exchange(program_.next_chain, {});
+        if (task == BackupTask::switch_chain)
+            position_ = chain = std::exchange(program_.next_chain, {});
         return done;
     }
 

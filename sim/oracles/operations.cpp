@@ -12,9 +12,10 @@ namespace quorate::sim {
 bool OperationChecks::is_about_to_stop(std::uint8_t o) const {
     if (stopping_[o] == 0) return false;
     const std::uint64_t stopped = stopping_[o] - 1;
-    // An agent may crash before it signals etcd. Its successor adopts that etcd, which then stays.
-    const bool was_adopted = world_.agents[o]->runs_since() > stopped_at_[o];
-    return (world_.cluster.process(o).incarnation == stopped && !was_adopted) ||
+    // An agent may crash before it signals etcd. Its successor reattaches that etcd, which then
+    // stays.
+    const bool was_reattached = world_.agents[o]->runs_since() > stopped_at_[o];
+    return (world_.cluster.process(o).incarnation == stopped && !was_reattached) ||
            world_.oracles.served_at(o) <= stopped_at_[o] + milliseconds(100);
 }
 

@@ -65,7 +65,7 @@ TEST_F(Outliving, TenKillsOfAllAgentsRestartNoEtcdAndFailNoRequest) {
     EXPECT_EQ(writer().failures(), std::set<std::string>());
 }
 
-TEST_F(Outliving, AnAdoptedEtcdThatEndsIsStartedAgain) {
+TEST_F(Outliving, AReattachedEtcdThatEndsIsStartedAgain) {
     form({.replicas = 1, .policy = "parallel", .set = {}});
     const pid_t etcd = cluster().etcd_pid(0);
     kill_agents({0});
@@ -93,7 +93,7 @@ TEST_F(Outliving, WhenNoAgentCanStartEtcdServesUntilAPause) {
     cluster().await_steady(1);
 }
 
-TEST_F(Outliving, AfterAllOfQuorateWasKilledUpAdoptsEtcdAndDownEndsIt) {
+TEST_F(Outliving, AfterAllOfQuorateWasKilledUpReattachesEtcdAndDownEndsIt) {
     form({.replicas = 1, .policy = "parallel", .set = {}});
     const pid_t etcd = cluster().etcd_pid(0);
     const auto kill_quorate = [&] {
@@ -119,7 +119,7 @@ TEST_F(Outliving, AfterAllOfQuorateWasKilledUpAdoptsEtcdAndDownEndsIt) {
     cluster().await_steady(1);
 }
 
-TEST_F(Outliving, AnEtcdWhoseVolumeWasReplacedIsNotAdopted) {
+TEST_F(Outliving, AnEtcdWhoseVolumeWasReplacedIsNotReattached) {
     form();
     const pid_t etcd = cluster().etcd_pid(1);
     kill_agents_for_good({1});

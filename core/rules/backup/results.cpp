@@ -113,7 +113,7 @@ void count_snapshot(BackupRun& run) {
     run.last_snapshot_at = run.facts.now;
 }
 
-void fold_adoption(BackupRun& run) {
+void fold_chain_switch(BackupRun& run) {
     const bool is_new = std::exchange(run.next_chain, std::nullopt) == BackupTask::take_snapshot;
     run.starts_over = false;
     run.settings.spool_stored_until.reset();
@@ -160,8 +160,8 @@ void fold_backup_result(BackupRun& run, const BackupResult& result) {
             if (is_done) run.stored_until = *run.settings.spool_stored_until;
             run.settings.spool_stored_until.reset();
             return;
-        case adopt:
-            return fold_adoption(run);
+        case switch_chain:
+            return fold_chain_switch(run);
         case leave:
             run.chain = {};
             return;

@@ -366,7 +366,7 @@ TEST_F(OtherDisk, ARealEtcdGoesOnBesideWhatIsSetAside) {
     }
     // Data that was kept can be used again.
     ASSERT_TRUE(set_aside(volume_, {.reason = "test", .at = evening}));
-    ASSERT_TRUE(adopt(volume_, *path));
+    ASSERT_TRUE(move_in(volume_, *path));
     RealEtcd etcd(volume_);
     EXPECT_EQ(etcd.status().member_id, before);
     EXPECT_EQ(etcd.status().revision, Revision{4});

@@ -313,9 +313,9 @@ struct Outliving : Processes {
         spec.outlives_agent = true;
         ASSERT_TRUE(AwaitOutput(*Spawn(spec), "first"));
     }
-    std::unique_ptr<Child> Adopt() {
-        return Child::adopt(loop_, running_process(PidFile()).value(), Shell(""),
-                            [this](const ChildExit& exit) { exit_ = exit; })
+    std::unique_ptr<Child> Reattach() {
+        return Child::reattach(loop_, running_process(PidFile()).value(), Shell(""),
+                               [this](const ChildExit& exit) { exit_ = exit; })
             .value();
     }
     void Go() { std::ofstream(directory_ / "go").close(); }
@@ -325,13 +325,13 @@ TEST_F(Outliving, NoOutputIsLostOrRepeatedBetweenTwoSupervisors) {
     Abandon("echo alone; touch " + (directory_ / "done").string() + "; exec sleep 1000");
     Go();
     ASSERT_TRUE(Await([&] { return fs::exists(directory_ / "done"); }));
-    const auto adopted = Adopt();
+    const auto reattached = Reattach();
     EXPECT_EQ(text_of(Log()), "first\nalone\n");
 }
 
-TEST_F(Outliving, TheExitOfAnAdoptedProcessIsClassifiedByItsOutput) {
+TEST_F(Outliving, TheExitOfAReattachedProcessIsClassifiedByItsOutput) {
     Abandon("echo 'panic: failed to open WAL'; exit 2");
-    const auto adopted = Adopt();
+    const auto reattached = Reattach();
     Go();
     EXPECT_EQ(AwaitExit().exit_class, ExitClass::wal_damaged);
     EXPECT_FALSE(fs::exists(PidFile()));
@@ -339,16 +339,16 @@ TEST_F(Outliving, TheExitOfAnAdoptedProcessIsClassifiedByItsOutput) {
 
 TEST_F(Outliving, AnErrorThatItSurvivedDoesNotExplainItsKill) {
     Abandon("echo 'failed to open WAL'; exec sleep 1000");
-    const auto adopted = Adopt();
+    const auto reattached = Reattach();
     Go();
-    ASSERT_TRUE(AwaitOutput(*adopted, "WAL"));
-    EXPECT_TRUE(adopted->signal(SIGKILL));
+    ASSERT_TRUE(AwaitOutput(*reattached, "WAL"));
+    EXPECT_TRUE(reattached->signal(SIGKILL));
     EXPECT_EQ(AwaitExit().exit_class, ExitClass::killed);
 }
 
 TEST_F(Outliving, TheFileOfItsOutputIsEmptied) {
     Abandon("head -c 3000000 /dev/zero");
-    const auto adopted = Adopt();
+    const auto reattached = Reattach();
     Go();
     AwaitExit();
     EXPECT_LT(fs::file_size(PidFile().replace_extension(".out")), 1'000'000U);

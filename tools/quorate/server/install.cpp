@@ -45,7 +45,7 @@ ExecStartPre=+install --directory --owner=quorate --group=quorate --mode=700 @DI
 ExecStart=@PROGRAM@ server --dir @DIR@ --config-dir /etc/quorate --hosts-file /run/quorate/hosts
 # A reload starts the Quorate that is installed now, and restarts no etcd.
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
-# The server stops its etcd itself. After a crash, the next one adopts it.
+# The server stops its etcd itself. After a crash, the next one reattaches it.
 KillMode=process
 TimeoutStopSec=5min
 # Exit code 2 is wrong input, which a restart cannot fix.

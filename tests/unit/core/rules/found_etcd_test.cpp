@@ -3,10 +3,10 @@
 
 #include <functional>
 
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 #include "tests/unit/core/world.hpp"
 
-namespace quorate::test::adoption {
+namespace quorate::test::reattachment {
 
 // The agent of replica 0 has just started, without a journal, and has read nothing yet.
 State found(std::optional<VolumeIdentity> volume = disk().identity) {
@@ -33,29 +33,30 @@ std::string rules_in(const Step& step) {
     return names;
 }
 
-TEST(Adoption, AnEtcdOnTheVolumeThatTheRecordConfirmsIsAdopted) {
-    const Step adopted = reads(found(), record());
-    EXPECT_EQ("J03 V14 P11 ", rules_in(adopted));
+TEST(Reattachment, AnEtcdOnTheVolumeThatTheRecordConfirmsIsReattached) {
+    const Step reattached = reads(found(), record());
+    EXPECT_EQ("J03 V14 P11 ", rules_in(reattached));
     EXPECT_EQ("P02 ",
-              rules_in(observe(adopted.next, ReplicaProbed{Ordinal{0}, serving_status(0)})));
+              rules_in(observe(reattached.next, ReplicaProbed{Ordinal{0}, serving_status(0)})));
 }
 
-TEST(Adoption, EtcdRunsOnAndIsProbedWhileTheRecordIsUnknown) {
+TEST(Reattachment, EtcdRunsOnAndIsProbedWhileTheRecordIsUnknown) {
     const State waiting = pass(found(), minutes(10)).next;
-    EXPECT_EQ(Adoption::wait, adoption_of(waiting));
+    EXPECT_EQ(Reattachment::wait, reattachment_of(waiting));
     EXPECT_EQ(std::vector{Ordinal{0}}, waiting.probed);
 }
 
-TEST(Adoption, EtcdRunsOnWhileTheRecordIsUnreadable) {
+TEST(Reattachment, EtcdRunsOnWhileTheRecordIsUnreadable) {
     const State desired = observe(found(), DesiredSeen{{3, PodManagement::parallel}}).next;
-    EXPECT_EQ(Adoption::wait, adoption_of(observe(desired, RecordSeen{{}, "damaged"}).next));
+    EXPECT_EQ(Reattachment::wait,
+              reattachment_of(observe(desired, RecordSeen{{}, "damaged"}).next));
 }
 
-TEST(Adoption, AnEtcdThatDoesNotRunOnThisVolumeIsStoppedAtOnce) {
+TEST(Reattachment, AnEtcdThatDoesNotRunOnThisVolumeIsStoppedAtOnce) {
     EXPECT_EQ(ProcessPhase::draining, found(std::nullopt).process.phase);
 }
 
-TEST(Adoption, AnEtcdThatTheRecordDoesNotConfirmIsStoppedAfterTheVolumeWasRead) {
+TEST(Reattachment, AnEtcdThatTheRecordDoesNotConfirmIsStoppedAfterTheVolumeWasRead) {
     const std::function<void(ClusterRecord&)> changes[] = {
         [](ClusterRecord& other) { other.replicas[Ordinal{0}].nonce = Nonce{5}; },
         [](ClusterRecord& other) { other.replicas.erase(Ordinal{0}); },
@@ -70,16 +71,16 @@ TEST(Adoption, AnEtcdThatTheRecordDoesNotConfirmIsStoppedAfterTheVolumeWasRead) 
     }
 }
 
-TEST(Adoption, TheCopyOnTheVolumeStandsInForALostRecord) {
+TEST(Reattachment, TheCopyOnTheVolumeStandsInForALostRecord) {
     DiskReport report = disk();
     ReplicaEntry& announced = report.identity->record.emplace(record()).replicas[Ordinal{0}];
     announced.nonce_next = std::exchange(announced.nonce, Nonce{5});
-    const Step adopted = examined(reads(found(report.identity), std::nullopt).next, report);
-    EXPECT_EQ("J03 V14 P11 ", rules_in(adopted));
-    EXPECT_FALSE(adopted.next.facts.disk) << "the report of a running etcd is soon outdated";
+    const Step reattached = examined(reads(found(report.identity), std::nullopt).next, report);
+    EXPECT_EQ("J03 V14 P11 ", rules_in(reattached));
+    EXPECT_FALSE(reattached.next.facts.disk) << "the report of a running etcd is soon outdated";
 }
 
-TEST(Adoption, ARecordFromBeforeItsStartDoesNotStopAnAdoptedEtcd) {
+TEST(Reattachment, ARecordFromBeforeItsStartDoesNotStopAReattachedEtcd) {
     VolumeIdentity volume = *disk().identity;
     volume.former = {Nonce{5}};
     ClusterRecord put_back = record();
@@ -88,15 +89,15 @@ TEST(Adoption, ARecordFromBeforeItsStartDoesNotStopAnAdoptedEtcd) {
     EXPECT_EQ("", rules_in(observe(reads(found(volume), record()).next, RecordSeen{put_back, {}})));
 }
 
-TEST(Adoption, AnAgentThatStopsEndsAnEtcdThatItCouldNotJudge) {
+TEST(Reattachment, AnAgentThatStopsEndsAnEtcdThatItCouldNotJudge) {
     EXPECT_EQ("", rules_in(observe(found(), StopRequested{.desired_unread = true})));
     EXPECT_EQ("P12 ", rules_in(observe(found(), StopRequested{})));
 }
 
-TEST(Adoption, AfterTheExitOfAnAdoptedEtcdTheVolumeIsExaminedAsUsual) {
+TEST(Reattachment, AfterTheExitOfAReattachedEtcdTheVolumeIsExaminedAsUsual) {
     const Step exited = observe(reads(found(), record()).next, EtcdExited{});
     EXPECT_FALSE(exited.next.facts.found_etcd);
     EXPECT_EQ("P03 R10 V11 X03 ", rules_in(exited));
 }
 
-}  // namespace quorate::test::adoption
+}  // namespace quorate::test::reattachment

@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 using testing::Contains;
 using testing::HasSubstr;
 
-class Adopt : public testing::Test {
+class MoveIn : public testing::Test {
   protected:
     void SetUp() override {
         RealEtcd etcd(maker_);
@@ -28,10 +28,10 @@ class Adopt : public testing::Test {
     fs::path prepared_ = maker_.root / "etcd";
 };
 
-TEST_F(Adopt, PreparedDirectoryBecomesTheData) {
+TEST_F(MoveIn, PreparedDirectoryBecomesTheData) {
     const DiskReport before = report_on(maker_);
-    const auto adopted = adopt(volume_, prepared_);
-    ASSERT_TRUE(adopted) << adopted.error().what;
+    const auto moved = move_in(volume_, prepared_);
+    ASSERT_TRUE(moved) << moved.error().what;
     EXPECT_FALSE(fs::exists(prepared_ / "member"));
     const DiskReport report = report_on(volume_);
     EXPECT_EQ(report.shape, DiskShape::whole);
@@ -40,11 +40,11 @@ TEST_F(Adopt, PreparedDirectoryBecomesTheData) {
     EXPECT_EQ(etcd.status().member_id, before.member_id);
 }
 
-TEST_F(Adopt, EveryFileIsOnTheMediumBeforeTheRename) {
+TEST_F(MoveIn, EveryFileIsOnTheMediumBeforeTheRename) {
     const std::string segment = segments_of(maker_).front().string();
     const std::string db = db_of(maker_).string();
     witnessed();
-    ASSERT_TRUE(adopt(volume_, prepared_));
+    ASSERT_TRUE(move_in(volume_, prepared_));
     std::vector<std::string> calls = witnessed();
     const auto rename = std::find(calls.begin(), calls.end(),
                                   "rename " + (prepared_ / "member").string() + " " +
@@ -60,28 +60,28 @@ TEST_F(Adopt, EveryFileIsOnTheMediumBeforeTheRename) {
     EXPECT_THAT(after, Contains("fsync " + prepared_.string()));
 }
 
-TEST_F(Adopt, PresentDataIsNotReplaced) {
+TEST_F(MoveIn, PresentDataIsNotReplaced) {
     fs::create_directories(snap_of(volume_));
-    const auto adopted = adopt(volume_, prepared_);
-    ASSERT_FALSE(adopted);
-    EXPECT_EQ(adopted.error().kind, FailureKind::refused);
-    EXPECT_THAT(adopted.error().what, HasSubstr("set it aside first"));
+    const auto moved = move_in(volume_, prepared_);
+    ASSERT_FALSE(moved);
+    EXPECT_EQ(moved.error().kind, FailureKind::refused);
+    EXPECT_THAT(moved.error().what, HasSubstr("set it aside first"));
     EXPECT_TRUE(fs::exists(prepared_));
 }
 
-TEST_F(Adopt, DirectoryThatIsNotWholeIsRefused) {
+TEST_F(MoveIn, DirectoryThatIsNotWholeIsRefused) {
     fs::remove_all(wal_of(maker_));
-    const auto adopted = adopt(volume_, prepared_);
-    ASSERT_FALSE(adopted);
-    EXPECT_THAT(adopted.error().what, HasSubstr("incomplete"));
+    const auto moved = move_in(volume_, prepared_);
+    ASSERT_FALSE(moved);
+    EXPECT_THAT(moved.error().what, HasSubstr("incomplete"));
     EXPECT_TRUE(fs::exists(prepared_));
     EXPECT_FALSE(fs::exists(volume_.root / "etcd" / "member"));
 }
 
-TEST_F(Adopt, MissingDirectoryIsAFailureThatNamesIt) {
-    const auto adopted = adopt(volume_, place_ / "nowhere");
-    ASSERT_FALSE(adopted);
-    EXPECT_THAT(adopted.error().where, HasSubstr("nowhere"));
+TEST_F(MoveIn, MissingDirectoryIsAFailureThatNamesIt) {
+    const auto moved = move_in(volume_, place_ / "nowhere");
+    ASSERT_FALSE(moved);
+    EXPECT_THAT(moved.error().where, HasSubstr("nowhere"));
 }
 
 }  // namespace

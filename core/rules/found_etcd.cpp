@@ -1,4 +1,4 @@
-#include "core/rules/adoption.hpp"
+#include "core/rules/found_etcd.hpp"
 
 #include "core/facts/evidence.hpp"
 #include "core/rules/identity.hpp"
@@ -20,19 +20,21 @@ bool record_confirms(const Facts& facts, const VolumeIdentity& volume) {
 
 }  // namespace
 
-Adoption adoption_of(const State& state) {
+Reattachment reattachment_of(const State& state) {
     const Facts& facts = state.facts;
-    if (!facts.found_etcd || etcd_is_adopted(state) || state.process.phase != ProcessPhase::stopped)
-        return Adoption::none;
+    if (!facts.found_etcd || etcd_is_reattached(state) ||
+        state.process.phase != ProcessPhase::stopped)
+        return Reattachment::none;
     const auto& volume = facts.found_etcd->identity;
-    if (!volume) return Adoption::stop;
+    if (!volume) return Reattachment::stop;
     const bool can_judge = facts.desired && facts.record_known && facts.record_unreadable.empty() &&
                            facts.halted_because.empty();
-    if (can_judge && record_confirms(facts, *volume)) return Adoption::adopt;
+    if (can_judge && record_confirms(facts, *volume)) return Reattachment::reattach;
     // As in wants_etcd(): a voter that is to be removed keeps running until then.
-    if (facts.stop_requested && !facts.desired_unread && !departing(facts)) return Adoption::stop;
-    if (!can_judge) return Adoption::wait;
-    return facts.disk ? Adoption::stop : Adoption::examine;
+    if (facts.stop_requested && !facts.desired_unread && !departing(facts))
+        return Reattachment::stop;
+    if (!can_judge) return Reattachment::wait;
+    return facts.disk ? Reattachment::stop : Reattachment::examine;
 }
 
 }  // namespace quorate
