@@ -7,6 +7,7 @@
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/parked.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
@@ -272,6 +273,15 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        {"if you do not need the member, remove it",
                         StepAction{.kind = ActionKind::remove_member, .member = id}}};
     if (replica == facts.settings.self) return std::nullopt;
+    const bool is_down =
+        member.phase == MemberPhase::failed || member.phase == MemberPhase::suspect;
+    if (is_down && is_adopting(facts.record))
+        return Finding{Topic::member,
+                       replica,
+                       member.since,
+                       "its member is not serving, as seen from " + named({facts.settings.self}),
+                       "keeps the member, since not all members are adopted",
+                       {"start it, or repair it as before"}};
     if (member.phase == MemberPhase::failed)
         return Finding{Topic::member,
                        replica,
@@ -334,6 +344,20 @@ std::optional<Finding> of_space(const State& state) {
             break;
     }
     return std::nullopt;
+}
+
+std::optional<Finding> of_adoption(const Facts& facts) {
+    if (!is_adopting(facts.record)) return std::nullopt;
+    std::string names;
+    for (const Ordinal replica : unadopted_replicas(*facts.record))
+        if (replica.value < facts.settings.addressable())
+            names += (names.empty() ? "" : ", ") + facts.settings.address_of(replica).name;
+    return Finding{Topic::work,
+                   {},
+                   {},
+                   adoption_progress(*facts.record) + " members are adopted",
+                   "replaces no member, and frees no space, until all are",
+                   {"on the machine of " + names + ", run", StepAction{ActionKind::plan_adoption}}};
 }
 
 std::optional<Finding> of_cluster(const State& state) {
@@ -460,6 +484,7 @@ Diagnosis diagnose(const State& state) {
         return diagnosis;
     if (!is_parked) add(of_own_replica(state));
     add(of_cluster(state));
+    add(of_adoption(facts));
     // Every agent sees the alarm, but only the one that makes room knows how far that is.
     if (state.space.phase != SpacePhase::wanting || leader_of(facts) == facts.settings.self)
         add(of_space(state));

@@ -19,10 +19,10 @@ core_rules = static_library('core_rules',
   'rules/backup/deletion.cpp', 'rules/backup/choice.cpp', 'rules/backup/retention.cpp',
   'rules/backup/health.cpp', 'rules/backup/partial_restore.cpp', 'rules/backup/authentication.cpp',
   'rules/backup/results.cpp', 'rules/backup/salvage_ranking.cpp',
-  'rules/operations.cpp', 'rules/found_etcd.cpp',
+  'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/handover.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
-core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp',
+core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',
   include_directories: root, link_with: core_rules, cpp_args: '-fno-exceptions')
 
 boost = dependency('boost', version: '>= 1.81', include_type: 'system')
@@ -46,7 +46,7 @@ consensus_args = ['-fno-exceptions', together_args, gcc ? '-Wno-maybe-uninitiali
 # Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
 core_consensus = static_library('core_consensus',
   'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
-  'consensus/contacts.cpp', 'consensus/joining.cpp',
+  'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/hand_over.cpp',
   include_directories: root, link_with: core_rules, override_options: together, cpp_args: consensus_args)
 
 subdir('wire')

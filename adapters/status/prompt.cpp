@@ -117,6 +117,10 @@ ShellWords command_of(const Prompt& prompt, const StepAction& action) {
             return etcdctl_at(prompt, {"member", "remove", hex(action.member)});
         case ActionKind::disarm_alarm:
             return etcdctl_at(prompt, {"alarm", "disarm"});
+        case ActionKind::plan_adoption:
+            return verb_at(prompt, {"adopt", "plan"});
+        case ActionKind::undo_adoption:
+            return verb_at(prompt, {"adopt", "undo"});
         case ActionKind::run_verb:
             return verb_at(prompt, action.arguments);
         case ActionKind::run_program:

@@ -1,9 +1,14 @@
 #include "core/consensus/change.hpp"
 
+#include "core/consensus/hand_over.hpp"
 #include "core/consensus/roster.hpp"
 
 namespace quorate::consensus {
 namespace {
+
+Refused not_while_adopting() {
+    return {Refusal::precondition, "not all members are adopted; adopt them first"};
+}
 
 struct Apply {
     const Asker& asker;
@@ -21,6 +26,8 @@ struct Apply {
         return std::nullopt;
     }
     std::optional<Refused> operator()(const AcquireLease& acquire) const {
+        // An agent may have asked before it saw that a member is given back.
+        if (is_adopting(state.record)) return not_while_adopting();
         StoredLease& lease = state.lease;
         if (lease.holder && lease.holder != asker.replica && !asker.lease_has_expired)
             return Refused{Refusal::conflict, "another agent holds the lease"};
@@ -38,6 +45,7 @@ struct Apply {
         return std::nullopt;
     }
     std::optional<Refused> operator()(const SetDesired& set) const {
+        if (is_adopting(state.record)) return not_while_adopting();
         state.desired = set.desired;
         return std::nullopt;
     }
@@ -48,7 +56,11 @@ struct Apply {
         return admit(server, state);
     }
     std::optional<Refused> operator()(const RemoveServer& server) const {
+        if (is_adopting(state.record)) return not_while_adopting();
         return remove(server, state);
+    }
+    std::optional<Refused> operator()(const HandOver& change) const {
+        return hand_over(change, asker, state);
     }
     std::optional<Refused> operator()(const CancelRemovals&) const {
         for (const auto& [replica, server] : state.servers)

@@ -9,6 +9,7 @@
 
 #include "core/consensus/proposal.hpp"
 #include "core/model/command.hpp"
+#include "core/model/members.hpp"
 #include "core/model/outcome.hpp"
 
 namespace quorate::consensus {
@@ -46,8 +47,18 @@ struct WriteFiles {
     SharedFiles files;
 };
 
-using Change = std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
-                            TakeOver, AdmitServer, RemoveServer, CancelRemovals, WriteFiles>;
+// Sets the claim of a member to `adopting`, `returning` or `foreign` (hand_over.hpp).
+struct HandOver {
+    VolumeClaim claim = VolumeClaim::adopting;
+    Ordinal replica;
+    std::string name;
+    ServerId id;
+    RunningMember member;  // needed for a server that is not listed yet
+};
+
+using Change =
+    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired, TakeOver,
+                 AdmitServer, RemoveServer, CancelRemovals, WriteFiles, HandOver>;
 
 struct Asker {
     Ordinal replica;

@@ -79,7 +79,7 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
 bool is_server_name(const std::string& name) {
     const auto is_allowed = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '.' || c == '-';
+               c == '.' || c == '-' || c == '_';
     };
     return !name.empty() && name.size() <= 63 && name.front() != '-' &&
            std::ranges::all_of(name, is_allowed);

@@ -68,7 +68,7 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
                                                            const Contacts& contacts,
                                                            Span unresponsive_after, Instant now);
 
-// Up to 63 letters, digits, dots and hyphens, as a host name.
+// Up to 63 letters, digits, dots, hyphens and underscores.
 bool is_server_name(const std::string& name);
 
 }  // namespace quorate::consensus

@@ -51,7 +51,8 @@ struct JoinRequest {
     ServerId id;
     std::string address;  // as in a Greeting
     Version etcd;
-    std::vector<std::string> settings;  // KEY=VALUE, as a person gave them
+    std::vector<std::string> settings;      // KEY=VALUE, as a person gave them
+    std::optional<HandOver> handover = {};  // of a machine with a member of an adopted cluster
 };
 struct JoinReply {
     std::string refusal;  // empty: the server is listed in `chosen`

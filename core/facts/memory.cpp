@@ -12,7 +12,9 @@ namespace {
 // its volume is empty, a founding or admission that came later is new.
 bool may_have_run(const State& state) {
     const ReplicaEntry* entry = own_entry(state.facts);
-    if (entry == nullptr || entry->claim != VolumeClaim::holding) return false;
+    if (entry == nullptr || !may_run_etcd(entry->claim)) return false;
+    // No agent remembers a member that has never had one.
+    if (is_unadopted(entry->claim)) return entry->nonce.value != 0;
     if (state.facts.record->stage == RecordStage::gathering) return false;
     return entry->nonce.value != 0 || state.replica.written_at == Instant{};
 }
@@ -68,7 +70,7 @@ Remembered own_report(const Facts& facts, const MemberStatus& status) {
 
 std::optional<PeerMemory> remembered_of_self(const Facts& facts) {
     const ReplicaEntry* entry = own_entry(facts);
-    if (entry == nullptr || entry->claim != VolumeClaim::holding) return std::nullopt;
+    if (entry == nullptr || !may_run_etcd(entry->claim)) return std::nullopt;
     const MemberId identity = identity_of(facts, *entry);
     std::optional<PeerMemory> most;
     for (const auto& [peer, fact] : facts.peers) {

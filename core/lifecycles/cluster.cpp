@@ -142,6 +142,10 @@ struct Cause {
     NextStep next_step;
 };
 Cause cause_of_loss(const State& state) {
+    if (is_adopting(state.facts.record))
+        return {"quorum is lost, and no cluster is rebuilt before all its members are adopted",
+                {"bring the lost members back; or, to repair etcd as before, run on each machine",
+                 StepAction{ActionKind::undo_adoption}}};
     const auto plan = recovery_plan(state);
     if (const auto member = plan ? std::nullopt : member_scaled_away(state.facts))
         return {"quorum is lost; replica " + std::to_string(member->value) +

@@ -90,7 +90,7 @@ bool founders_may_be_named(const State& state) {
 bool volume_is_claimed(const State& state) { return state.volume.phase == VolumePhase::claimed; }
 bool record_gives_no_identity(const State& state) {
     const ReplicaEntry* entry = own_entry(state.facts);
-    return entry == nullptr || entry->claim != VolumeClaim::holding;
+    return entry == nullptr || !may_run_etcd(entry->claim);
 }
 // A report that came after the volume was judged. Once etcd runs it is too late (S5).
 bool others_know_more(const State& state) {
@@ -175,6 +175,7 @@ std::string condemned_by(ExitClass exit) {
 }
 bool etcd_refused_its_data(const State& state) {
     const Facts& facts = state.facts;
+    if (is_adopting(facts.record)) return false;
     return exited_etcd_is_at_rest(state) && another_served(facts) && facts.last_exit &&
            !condemned_by(facts.last_exit->exit_class).empty() && !is_sole_member(facts) &&
            !facts.stop_requested;
@@ -195,6 +196,7 @@ bool runs_as_the_others(const Facts& facts) {
 bool etcd_keeps_exiting(const State& state) {
     const Facts& facts = state.facts;
     const RepeatedExit& exit = facts.repeated_exit;
+    if (is_adopting(facts.record)) return false;
     if (exit.times < exits_of_damage || exit.data_was_replaced || !exited_etcd_is_at_rest(state))
         return false;
     return facts.last_exit && facts.last_exit->exit_class == ExitClass::unknown &&
@@ -212,6 +214,9 @@ bool record_is_to_be_put_back(const State& state) {
 // start.
 bool unwanted_etcd_is_at_rest(const State& state) {
     return etcd_is_at_rest(state) && !state.facts.etcd_running && !wants_etcd(state);
+}
+bool adopted_member_serves(const State& state) {
+    return adoption_is_unrecorded(state.facts) && may_write(state);
 }
 bool own_state_is_unrecorded(const State& state) {
     return own_entry_is_outdated(state) && may_write(state);
@@ -294,6 +299,10 @@ void serve(const State& state, ReplicaTurn& turn) {
 }
 void record_own_state(const State& state, ReplicaTurn& turn) {
     write(state, turn, with_own_state(state));
+    turn.next.written_at = state.now;
+}
+void record_adoption(const State& state, ReplicaTurn& turn) {
+    write(state, turn, with_adopted_member(state));
     turn.next.written_at = state.now;
 }
 void note_exit(const State& state, ReplicaTurn& turn) {
@@ -442,6 +451,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {R10,  serving,            exited_etcd_is_at_rest,        note_exit,           examining,          "etcd exited; examines the volume before the next start"},
     {R27,  serving,            record_is_to_be_put_back,      put_record_back,     serving,            "the cluster record was lost or rolled back; restores the newest version that this agent has"},
     {R48,  serving,            unwanted_etcd_is_at_rest,      note_exit,           examining,          "etcd should no longer run; examines the volume"},
+    {J07,  serving,            adopted_member_serves,         record_adoption,     serving,            "the member serves under this agent; writes to the record that it is adopted"},
     {R09,  serving,            own_state_is_unrecorded,       record_own_state,    serving,            "writes the state of the local etcd to the record"},
 
     {R13,  setting_aside,      setting_aside_has_ended,       look_again,          examining,          "examines what is left on the volume"},

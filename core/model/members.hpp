@@ -70,6 +70,14 @@ struct MemberStatus {
     bool operator==(const MemberStatus&) const = default;
 };
 
+// What a member that serves under its owner's manager has reported of itself.
+struct RunningMember {
+    MemberId id;
+    ClusterId cluster_id;
+    LogPosition position;  // its log is on disk at least up to here
+    Version version;
+};
+
 // HashKV of one member. Comparable only for equal revision and equal compact revision.
 struct ContentHash {
     MemberId member_id;

@@ -34,6 +34,9 @@ enum class ActionKind : std::uint8_t {
     // These two are for steps that only adapters know.
     run_verb,     // `arguments`: a verb of Quorate, then its flags
     run_program,  // `arguments`: the whole command
+    // These two are run on the machine of a member.
+    plan_adoption,
+    undo_adoption,
 };
 
 struct StepAction {

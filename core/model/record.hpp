@@ -29,7 +29,15 @@ enum class VolumeClaim {
     holding,          // the volume is to hold the data of the identity in this entry
     wants_admission,  // there is no usable data; the replica asks to be added as a learner
     expelled,         // its member was removed; the data is to be set aside
+    // Only in an adopted cluster. In these three the volume is known by its member, not by a nonce.
+    foreign,    // its owner's manager runs the member, and it has no agent
+    adopting,   // it is being handed to an agent, which writes `holding` once the member serves
+    returning,  // it is being handed back
 };
+inline bool is_unadopted(VolumeClaim claim) { return claim >= VolumeClaim::foreign; }
+inline bool may_run_etcd(VolumeClaim claim) {
+    return claim == VolumeClaim::holding || is_unadopted(claim);
+}
 
 struct ReplicaEntry {
     MemberId member_id;      // 0: not a member
@@ -86,6 +94,13 @@ struct ClusterRecord {
 // Founders are named: from then on volumes can hold data of this lineage.
 inline bool is_founded(const ClusterRecord& record) {
     return record.stage != RecordStage::gathering;
+}
+
+// Some member is not adopted yet, or no longer (core/rules/adoption.hpp).
+inline bool is_adopting(const std::optional<ClusterRecord>& record) {
+    return record && std::ranges::any_of(record->replicas, [](const auto& replica) {
+               return is_unadopted(replica.second.claim);
+           });
 }
 
 // As far as the record knows, etcd lists a member for this ordinal. Founders get their ids once the

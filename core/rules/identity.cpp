@@ -18,6 +18,19 @@ bool nonce_is_ours(const VolumeFacts& facts, const ReplicaEntry& entry) {
     return nonce_is_ours(entry, identity.nonce) || record_is_before_start(facts.record, identity);
 }
 
+std::optional<Discontinuity> of_identity(const VolumeFacts& facts, const ReplicaEntry& entry) {
+    if (!may_run_etcd(entry.claim)) return Discontinuity::not_a_member;
+    // The owner's manager stamps no volume. Until an agent has, the ids and the log must decide.
+    if (is_unadopted(entry.claim) && entry.nonce.value == 0) return std::nullopt;
+    if (!facts.disk.identity) return Discontinuity::unidentified;
+    const VolumeIdentity& identity = *facts.disk.identity;
+    if (identity.lineage != facts.record.lineage) return Discontinuity::other_lineage;
+    if (identity.ordinal != facts.self) return Discontinuity::other_ordinal;
+    if (identity.epoch != facts.record.epoch) return Discontinuity::other_epoch;
+    if (!nonce_is_ours(facts, entry)) return Discontinuity::other_nonce;
+    return std::nullopt;
+}
+
 std::optional<Discontinuity> of_shape(const DiskReport& disk) {
     switch (disk.shape) {
         case DiskShape::empty:
@@ -83,21 +96,16 @@ bool record_is_before_start(const ClusterRecord& record, const VolumeIdentity& i
 
 std::optional<Discontinuity> discontinuity(const VolumeFacts& facts) {
     const ReplicaEntry* entry = facts.record.replicas.find(facts.self);
-    if (entry == nullptr || entry->claim != VolumeClaim::holding)
-        return Discontinuity::not_a_member;
+    if (entry == nullptr) return Discontinuity::not_a_member;
     const DiskReport& disk = facts.disk;
-    if (!disk.identity) return Discontinuity::unidentified;
-    const VolumeIdentity& identity = *disk.identity;
-    if (identity.lineage != facts.record.lineage) return Discontinuity::other_lineage;
-    if (identity.ordinal != facts.self) return Discontinuity::other_ordinal;
-    if (identity.epoch != facts.record.epoch) return Discontinuity::other_epoch;
-    if (!nonce_is_ours(facts, *entry)) return Discontinuity::other_nonce;
+    if (auto why = of_identity(facts, *entry)) return why;
     if (auto why = of_shape(disk)) return why;
     if (entry->member_id.value != 0 && disk.member_id != entry->member_id)
         return Discontinuity::other_member;
     if (facts.record.cluster_id.value != 0 && disk.cluster_id != facts.record.cluster_id)
         return Discontinuity::other_member;
-    if (disk.last < std::max(entry->high_water, identity.high_water)) return Discontinuity::behind;
+    if (disk.last < entry->high_water || (disk.identity && disk.last < disk.identity->high_water))
+        return Discontinuity::behind;
     if (disk.last < facts.remembered) return Discontinuity::behind_memory;
     return std::nullopt;
 }

@@ -16,7 +16,7 @@ namespace quorate {
 namespace {
 
 bool entry_speaks_for_us(const ReplicaEntry& entry) {
-    return entry.claim == VolumeClaim::holding || entry.claim == VolumeClaim::wants_admission;
+    return may_run_etcd(entry.claim) || entry.claim == VolumeClaim::wants_admission;
 }
 
 // The record was lost, and another replica has put back its copy, which is from before this start.
@@ -227,6 +227,7 @@ std::optional<PlanView> plan_view(const State& state) {
     const Facts& facts = state.facts;
     if (!list_is_evidence(state) || !facts.desired || facts.desired->is_paused())
         return std::nullopt;
+    if (is_adopting(facts.record)) return std::nullopt;
     PlanView view;
     view.desired = *facts.desired;
     view.version = oldest_answering(facts);
@@ -252,6 +253,7 @@ bool work_is_visible(const State& state) {
     if (!facts.record || facts.record->stage != RecordStage::formed || facts.record->rebuild)
         return false;
     if (!facts.desired || facts.desired->is_paused() || !some_member_serves(facts)) return false;
+    if (is_adopting(facts.record)) return false;
     for (const auto& [ordinal, entry] : facts.record->replicas) {
         if (founder_is_unrecorded(*facts.record, ordinal, entry) && !asks(entry)) continue;
         if (entry_needs_lease(facts, ordinal, entry)) return true;

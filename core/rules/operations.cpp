@@ -9,6 +9,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/generation.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -77,6 +78,8 @@ bool stage_is(const Facts& facts, OperationStage stage) {
 std::string refusal_of(const Operation& request, const Facts& facts) {
     if (!facts.record_unreadable.empty())
         return "the cluster record cannot be read: " + facts.record_unreadable;
+    if (is_adopting(facts.record))
+        return "only " + adoption_progress(*facts.record) + " members are adopted; adopt all first";
     // A rollout that cannot go back must not keep a person from repairing the cluster.
     if (const Operation* running = running_operation(facts))
         if (running->stage != OperationStage::reverting)

@@ -121,7 +121,7 @@ ClusterRecord with_announced(const Facts& facts, Nonce next) {
         if (announced || continues(facts, record)) entry.nonce = stamped;
     }
     entry.nonce_next = next;
-    entry.claim = VolumeClaim::holding;
+    if (!is_unadopted(entry.claim)) entry.claim = VolumeClaim::holding;
     return record;
 }
 
@@ -173,6 +173,19 @@ bool own_entry_is_outdated(const State& state) {
     if (entry->high_water == LogPosition{} && status->index.value != 0) return true;
     return entry->high_water < position_of(*status) &&
            state.now >= state.replica.written_at + facts.settings.policy.high_water_period;
+}
+
+bool adoption_is_unrecorded(const Facts& facts) {
+    const ReplicaEntry* entry = own_entry(facts);
+    const MemberStatus* status = own_status(facts);
+    return entry != nullptr && entry->claim == VolumeClaim::adopting && facts.etcd_running &&
+           status != nullptr && status->serves && status->member_id == entry->member_id;
+}
+
+ClusterRecord with_adopted_member(const State& state) {
+    ClusterRecord record = with_own_state(state);
+    own(record, state.facts).claim = VolumeClaim::holding;
+    return record;
 }
 
 ClusterRecord with_final_mark(const Facts& facts) {

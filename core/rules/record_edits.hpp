@@ -68,6 +68,10 @@ ClusterRecord with_new_epoch(const Facts& facts);
 // `with_own_state` would write something that the record should have now.
 bool own_entry_is_outdated(const State& state);
 
+// This replica's member serves under its agent, and the record still says `adopting`.
+bool adoption_is_unrecorded(const Facts& facts);
+ClusterRecord with_adopted_member(const State& state);
+
 // For example "quorate-0=https://...": the founders, or the members of a list with the names of our
 // replicas.
 std::string initial_cluster(const Facts& facts, const std::vector<Ordinal>& founders);

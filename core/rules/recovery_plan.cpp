@@ -46,6 +46,8 @@ std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
     LogIndex highest;
     bool all_reported = true;
     for (const auto& [ordinal, entry] : record.replicas) {
+        // No agent would stop that member, and it could serve beside the rebuilt cluster (S3).
+        if (is_unadopted(entry.claim)) return std::nullopt;
         if (!is_member(record, ordinal, entry)) continue;
         highest = std::max({highest, entry.high_water.index, entry.seen});
         if (entry.surviving)

@@ -93,7 +93,7 @@ Compactor compactor_of(const Facts& facts) {
 }
 
 std::optional<Revision> revision_to_compact(const Facts& facts) {
-    if (compactor_of(facts) != Compactor::quorate) return std::nullopt;
+    if (compactor_of(facts) != Compactor::quorate || is_adopting(facts.record)) return std::nullopt;
     const MemberStatus& own = *own_serving_member(facts);
     const std::uint64_t quota = quota_of(facts.settings).value;
     const std::uint64_t expected = own.db_size_in_use.value + 2 * facts.space.growth.value;
@@ -120,7 +120,7 @@ std::optional<Revision> revision_to_compact(const Facts& facts) {
 bool defragmentation_is_due(const State& state) {
     const Facts& facts = state.facts;
     const Span wait = facts.settings.policy.defragment_after;
-    if (!facts.space.wasteful_since || wait == Span{}) return false;
+    if (!facts.space.wasteful_since || wait == Span{} || is_adopting(facts.record)) return false;
     const MemberStatus* own = own_serving_member(facts);
     if (own == nullptr || !disk_takes_a_copy(*own) ||
         defragmenting_flag_for(facts.settings.etcd_version).empty())

@@ -577,8 +577,16 @@ bool setting_aside_keeps_failing(const State& state) {
     return others_serve(state) && state.now < may_set_aside_at(state);
 }
 Words why_not_set_aside(const State& state) { return {.detail = state.facts.not_set_aside.why}; }
+bool adoption_is_unfinished(const State& state) { return is_adopting(state.facts.record); }
+Words why_unusable(const State& state) {
+    if (!has_data(state.facts)) return {.detail = "it is empty"};
+    if (!state.replica.condemned) return discontinuity_in_full(state);
+    return {.detail = etcd_was_removed(state.facts) ? "removed-from-cluster" : "refused-by-etcd"};
+}
 // clang-format off
 constexpr std::array instead_of_setting_aside{
+    parks<adoption_is_unfinished> (X39, "this volume does not hold its member's data, and no member is replaced before all are adopted; the data was left in place",
+                                        {"to repair the member as before, give it back to its unit", ActionKind::undo_adoption}, why_unusable),
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
     waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
@@ -620,7 +628,7 @@ RecoveryCase case_of(const Facts& facts) {
     input.member =
         entry != nullptr &&
         (entry->member_id.value != 0 || is_founder(*facts.record, facts.settings.self)) &&
-        entry->claim == VolumeClaim::holding;
+        may_run_etcd(entry->claim);
     const VolumeFacts volume = volume_of(facts);
     input.continues = input.data && input.member && !discontinuity(volume);
     input.unused = !input.data && input.member && start_unused(volume);
@@ -640,6 +648,9 @@ constexpr auto texts = [] {
 VolumeFinding judge_volume(const State& state) {
     const Case volume(state);
     VolumeFinding finding = first_of(table, volume);
+    const bool replaces = finding.verdict == set_aside || finding.verdict == ask_admission;
+    if (replaces && adoption_is_unfinished(state))
+        return first_of(instead_of_setting_aside, volume);
     if (finding.verdict == set_aside && !others_serve(state))
         return first_of(instead_of_setting_aside, volume);
     if (finding.verdict == set_aside && setting_aside_keeps_failing(state))

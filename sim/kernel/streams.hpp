@@ -28,6 +28,7 @@ enum class Purpose : std::uint8_t {
     api,
     names,
     consensus,
+    owner,
     count_,
 };
 

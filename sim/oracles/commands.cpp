@@ -25,6 +25,7 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
                name(Ordinal{agent}) + " reuses command number " + std::to_string(command.id.value));
     last_command_[agent] = command.id;
     intents_.issued(agent, command);
+    check_restraint(agent, command);
     if (const auto* removal = std::get_if<RemoveMember>(&command.body))
         removal_issued_[removal->member_id.value] = world_.kernel.now;
     if (std::holds_alternative<StopEtcd>(command.body)) operations_.stopping(agent);
@@ -42,6 +43,22 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
     if (spent.starts == starts_per_minute)
         report("S21", name(Ordinal{agent}) + " started etcd " + std::to_string(starts_per_minute) +
                           " times in a minute");
+}
+
+// S27, by the record that the agent knows. A member may be given back at any moment.
+void Oracles::check_restraint(std::uint8_t agent, const Command& command) {
+    if (!is_adopting(world_.agents[agent]->state().facts.record)) return;
+    const CommandBody& body = command.body;
+    if (std::holds_alternative<SetAsideData>(body) || std::holds_alternative<RebuildEtcd>(body) ||
+        std::holds_alternative<InstallData>(body) || std::holds_alternative<AcquireLease>(body) ||
+        std::holds_alternative<Compact>(body))
+        report("S27", name(Ordinal{agent}) + " issues " + name_of(body) +
+                          " although not all members are adopted");
+}
+
+void Oracles::restarting_beside(std::uint8_t o, std::uint8_t other) {
+    if (!world_.cluster.serves(o) || record_was_changed_) return;
+    report("S27", name(Ordinal{o}) + " changes hands while " + name(Ordinal{other}) + " does");
 }
 
 void Oracles::carrying_out(std::uint8_t agent, const Command& command) {
@@ -196,7 +213,12 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     if (!world_.store.holds(agent, fence, world_.kernel.now))
         report("S11", name(Ordinal{agent}) +
                           " changes the cluster without authority: " + name_of(command.body));
-    if (std::holds_alternative<RemoveMember>(command.body)) removal_asked_at_ = world_.kernel.now;
+    if (is_adopting(world_.store.record) && !record_was_changed_)
+        report("S27", name(Ordinal{agent}) + " sends " + name_of(command.body) +
+                          " although not all members are adopted");
+    if (std::holds_alternative<RemoveMember>(command.body) ||
+        std::holds_alternative<PromoteMember>(command.body))
+        voters_asked_at_ = world_.kernel.now;
     const auto leader = world_.cluster.able_leader();
     if (!leader) return;
     const std::vector<View>& conf = world_.cluster.process(*leader).conf;

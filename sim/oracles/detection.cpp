@@ -115,7 +115,7 @@ void Detection::look_at_learner() {
     std::uint8_t silent = 0;
     if (leader && reaches_its_etcd(*leader) && reads_the_store(*leader) &&
         world_.store.desired.replicas > 0 && !world_.cluster.asks_for_passwords() &&
-        !acting_clock_stands())
+        !acting_clock_stands() && !world_.owner.has_members())
         for (const View& view : world_.cluster.process(*leader).conf) {
             const bool quiet = !world_.cluster.process(view.ordinal).answers() ||
                                !world_.network.linked(*leader, view.ordinal);

@@ -120,10 +120,15 @@ void Oracles::rolled_back(std::uint8_t o) { note_loss_witness(o); }
 void Oracles::note_loss_witness(std::uint8_t o) {
     loss_witness_[o].reset();
     const Volume& volume = world_.volumes[o];
-    if (!volume.identity || volume.identity->ordinal != Ordinal{o}) return;
-    const VolumeIdentity& identity = *volume.identity;
     const LogPosition last = volume.data ? volume.data->last() : LogPosition{};
     const MemberId id = volume.data ? volume.data->id : lost_as_[o];
+    // Until an agent has stamped the volume of an adopted member, only the mark can show a loss.
+    if (const auto& record = world_.store.record)
+        if (const ReplicaEntry* entry = record->replicas.find(Ordinal{o}))
+            if (is_unadopted(entry->claim) && entry->nonce.value == 0 && last >= entry->high_water)
+                same_start_[o] = id;
+    if (!volume.identity || volume.identity->ordinal != Ordinal{o}) return;
+    const VolumeIdentity& identity = *volume.identity;
     const auto reveals_loss = [&](const std::optional<ClusterRecord>& record) {
         if (!record || record->lineage != identity.lineage) return false;
         if (record->epoch < identity.epoch) return false;

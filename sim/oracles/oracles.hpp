@@ -68,6 +68,8 @@ class Oracles : private PartOfWorld {
     void installing(std::uint8_t o, OperationId restore, const EtcdData& data);
     void keeping(OperationId rollout) { operations_.keeping(rollout); }
     void journal_lost(std::uint8_t o) { last_command_[o] = {}; }  // its numbers may be used again
+    // A command restarts this member, while the other has not served since its own restart.
+    void restarting_beside(std::uint8_t o, std::uint8_t other);
     void defragmenting(std::uint8_t o);
     void disarming_nospace();
     void refold(Journal& journal, std::size_t kept);
@@ -93,8 +95,8 @@ class Oracles : private PartOfWorld {
     Instant rebuilt_in_vain_at() const { return rebuilt_in_vain_at_; }
     // When the epoch of a restore was last recorded; zero: never.
     Instant restored_at() const { return restored_at_; }
-    // When an agent last asked etcd to remove a member; zero: never.
-    Instant removal_asked_at() const { return removal_asked_at_; }
+    // When an agent last asked etcd to remove or promote a member; zero: never.
+    Instant voters_asked_at() const { return voters_asked_at_; }
     // A cluster was founded beside another one, and no agent could have known.
     bool founded_unaware() const { return findings_.counts.founded_unaware > 0; }
     // An etcd ran on a volume that went back, and nothing could show that. If the newer copy turns
@@ -136,6 +138,7 @@ class Oracles : private PartOfWorld {
     static constexpr std::uint64_t starts_per_minute = 42;
 
     void report(const char* id, std::string what) { findings_.report(id, std::move(what)); }
+    void check_restraint(std::uint8_t agent, const Command& command);
     void stamping(std::uint8_t o, const StampVolume& stamp);
     void setting_aside(std::uint8_t o);
     void taken_for_damaged(std::uint8_t o);
@@ -217,7 +220,7 @@ class Oracles : private PartOfWorld {
     Instant scaled_at_;
     Instant rebuilt_in_vain_at_;
     Instant restored_at_;
-    Instant removal_asked_at_;
+    Instant voters_asked_at_;
     std::map<std::uint64_t, Instant> removal_issued_;  // by member id
     std::array<Instant, Network::size> store_cut_at_{};
     std::array<bool, Network::size> silent_at_founding_{};  // of a second cluster, by its agent

@@ -263,6 +263,7 @@ std::string listed(const std::vector<std::string>& texts) {
 
 Conclusion conclude(World& world, Operator person) {
     world.end_faults();
+    world.owner.habit = OwnerHabit::finishes;
     const Instant quiet = world.kernel.now;
     if (const auto left = world.faults.audit(); !left.empty())
         return {Ending::simulator_fault,
@@ -272,14 +273,17 @@ Conclusion conclude(World& world, Operator person) {
     bool recoverable = world.oracles.recoverable();
     bool settled = settles_when_scaled(world, bound);
     // An order to rebuild may have been taken back since by a replica that holds more.
-    // A removal that an agent asked for before it could know of the last loss may have taken effect
-    // since, and so may a restore that was committed before.
-    const Instant removal = world.oracles.removal_asked_at();
+    // A change of the voters that an agent asked for before it could know of the last loss may have
+    // taken effect since, and so may a restore that was committed before.
+    const Instant asked = world.oracles.voters_asked_at();
     if (world.oracles.rebuilt_in_vain_at() >= quiet || world.oracles.restored_at() >= quiet ||
-        (removal != Instant{} && removal < quiet + unknowable))
+        (asked != Instant{} && asked < quiet + unknowable))
         recoverable = world.oracles.recoverable();
     const auto after = [&] { return world.kernel.now - quiet; };
     if (settled) return {Ending::converged, "", after()};
+    // Until all members are adopted, their owner repairs them.
+    if (world.owner.has_members() && !world.owner.obstacle().empty())
+        return {Ending::parked, "the adoption cannot go on: " + world.owner.obstacle(), after()};
     const auto parked = world.parked();
     std::string what;
     // Two clusters were founded, and no agent could know of both: a person chooses.

@@ -73,7 +73,7 @@ bool Course::go_on() {
 RunVerdict Course::end() {
     Conclusion end;
     if (!broken()) end = conclude(world_, tape_.approves ? Operator::approves : Operator::absent);
-    if (!broken() && end.ending == Ending::parked) {
+    if (!broken() && end.ending == Ending::parked && !world_.owner.has_members()) {
         World after(world_);  // this life ends here; what a person does then is another one
         if (after.watched() && !after.config.onlooker->stays_for_next_steps())
             after.config.onlooker = nullptr;

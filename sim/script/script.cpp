@@ -7,6 +7,7 @@
 //   compaction off                      the agents compact only after an alarm
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
+//   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
 //   replicas N parallel|ordered         the last line of the setting: the world begins
 //   tape                                a drawn or reduced life (sim/tape): what does not apply is
 //       skipped, and the last line is "at TIME conclude [approving]"; there "at command 12 FAULT"
@@ -19,10 +20,12 @@
 //   heal · free N · thaw N              end faults of the network, a held replica, a frozen one
 //   accuse no-member · disarm N|no-member|nospace · store MIB · erase MIB · approve
 //   take-over                           on servers: gives up the acceptors that an agent misses
+//   adopt N · undo N · interrupt N      starts `quorate adopt apply` or `undo` there, or kills it
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
 //   settle                              faults end; then steady, within ten minutes
 //   expect steady within 60s
 //   expect parked within 60s [TEXT]     an agent parks, and its reason contains TEXT
+//   expect adopted N                    so many members, and no more, are adopted after a minute
 //   expect survivor N                   a parked agent names it
 //   expect set-aside N REASON           the volume holds data set aside for that reason
 //   expect nothing set-aside
@@ -120,6 +123,8 @@ class Runner {
             compacts_ = value != "off";
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
+        } else if (what == "begin" && value == "adoption") {
+            config_.adopts = true;
         } else if (what == "place" && value == "servers") {
             config_.place = PlaceKind::servers;
         } else if (what == "grace" && parse_span(value)) {
@@ -171,6 +176,11 @@ class Runner {
             return release(words);
         } else if (verb == "take-over" && !world_->has_host()) {
             return world_->servers.take_over() ? "" : "no agent misses a majority";
+        } else if ((verb == "adopt" || verb == "undo") && config_.adopts && replica(words, 1)) {
+            const Manager goal = verb == "adopt" ? Manager::quorate : Manager::owner;
+            return world_->owner.run_command(*replica(words, 1), goal) ? "" : "the command refuses";
+        } else if (verb == "interrupt" && replica(words, 1)) {
+            world_->owner.kill_command(*replica(words, 1));
         } else if (verb == "settle") {
             world_->end_faults();
             return steady_within(minutes(10));
@@ -370,6 +380,7 @@ class Runner {
         if (what == "disarmed") return disarmed();
         if (what == "room") return room();
         if (what == "files" && n) return files_below(*n);
+        if (what == "adopted" && n) return adopted(*n);
         if (what == "voters" && n) return voters(*n);
         if (what == "backup" && n) return backup_of(*n);
         if (what == "ready" || what == "unready") return says_ready(words, what == "ready");
@@ -423,6 +434,14 @@ class Runner {
                 return "replica " + std::to_string(int{o}) +
                        " set data aside: " + world_->volumes[o].set_aside.back();
         return {};
+    }
+
+    std::string adopted(std::uint64_t n) {
+        world_->run_for(minutes(1));
+        std::uint64_t count = 0;
+        for (std::uint8_t o = 0; o < config_.desired.replicas; ++o)
+            if (world_->owner.is_adopted(o)) ++count;
+        return count == n ? "" : std::to_string(count) + " members are adopted";
     }
 
     std::string voters(std::uint64_t n) const {

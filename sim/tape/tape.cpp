@@ -317,6 +317,7 @@ Tape draw_tape(const TapeOptions& options) {
     Tape tape;
     tape.seed = options.seed;
     tape.place = options.place;
+    tape.adopts = options.adopts;
     tape.replicas = sizes[draws.below(std::size(sizes))];
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
@@ -336,6 +337,8 @@ Config config_of(const Tape& tape) {
     Config config;
     config.seed = tape.seed;
     config.place = tape.place;
+    config.adopts = tape.adopts;
+    config.owner_habit = OwnerHabit::tries;
     config.desired = Desired{tape.replicas, tape.policy};
     config.version = tape.version;
     if (tape.quick) config.policy = quick_policy();
@@ -352,8 +355,9 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << to_text(tape.version) << "\npolicy " << (tape.quick ? "quick" : "default")
          << "\nvolumes " << (tape.volumes == Retention::retain ? "retain" : "delete")
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
-         << (tape.place == PlaceKind::servers ? "\nplace servers" : "") << "\nreplicas "
-         << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
+         << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
+         << (tape.adopts ? "\nbegin adoption" : "") << "\nreplicas " << tape.replicas
+         << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
         text << "at ";
         if (episode.command != 0)
@@ -395,6 +399,8 @@ class Reader {
             tape_.compacts = value != "off";
         else if (words[0] == "place" && value == "servers")
             tape_.place = PlaceKind::servers;
+        else if (words[0] == "begin" && value == "adoption")
+            tape_.adopts = true;
         else if (words[0] == "replicas") {
             tape_.replicas = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
             const bool ordered = words.size() > 2 && words[2] == "ordered";

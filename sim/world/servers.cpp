@@ -23,6 +23,11 @@ void Servers::found() {
     newest_ = *world_.volumes[0].acceptor->accepted;
 }
 
+void Servers::found(const consensus::Acceptor& first) {
+    world_.volumes[first.name.replica.value].acceptor = first;
+    mirror(*first.accepted);
+}
+
 void Servers::start(std::uint8_t o) {
     Streams& streams = world_.kernel.streams;
     std::optional<consensus::Acceptor>& stored = world_.volumes[o].acceptor;
@@ -220,6 +225,10 @@ bool Servers::take_over() {
 bool Servers::is_on_its_volume(const consensus::AcceptorName& name) const {
     const auto& stored = world_.volumes[name.replica.value].acceptor;
     return stored && stored->name == name && !world_.volumes[name.replica.value].split_since;
+}
+
+bool Servers::is_acceptor(std::uint8_t o) const {
+    return std::ranges::count(newest_.acceptors, Ordinal{o}, &consensus::AcceptorName::replica) > 0;
 }
 
 bool Servers::reaches_quorum(std::uint8_t o) const {

@@ -25,8 +25,9 @@ class Servers : private PartOfWorld {
   public:
     explicit Servers(World& world) : PartOfWorld(world) {}
 
-    void found();                // a person founds the cluster on the volume of replica 0
-    void start(std::uint8_t o);  // a life of its agent begins
+    void found();  // a person founds the cluster on the volume of replica 0
+    void found(const consensus::Acceptor& first);  // or adopts its first member
+    void start(std::uint8_t o);                    // a life of its agent begins
     void happen(const Happening& what);
     // Agent::store_answered gets the outcome, unless `id` is that of a request that is not awaited.
     static constexpr consensus::RequestId unawaited{UINT64_MAX};
@@ -39,6 +40,8 @@ class Servers : private PartOfWorld {
     bool take_over();  // gives up the acceptors that an agent misses
 
     // The truth, which no agent can see as a whole.
+    const consensus::SharedState& newest() const { return newest_.state; }
+    bool is_acceptor(std::uint8_t o) const;
     bool reaches_quorum(std::uint8_t o) const;
     bool knows_the_newest(std::uint8_t o) const;
     bool has_lost_its_quorum() const;  // too few acceptors are left on the desired machines

@@ -44,7 +44,7 @@ void World::pod_starts(std::uint8_t o) {
         return restart_container(o);  // the lock is taken
     }
     pod.phase = Pod::Phase::running;
-    agents[o]->start();
+    if (!owner.starts_unit(o)) agents[o]->start();
 }
 
 void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
@@ -428,6 +428,7 @@ bool World::content_differs(std::uint8_t a, std::uint8_t b) const {
 
 std::string World::why_not_steady() const {
     const std::uint32_t wanted = store.desired.size();
+    if (owner.has_members()) return "not all members are adopted";
     for (std::uint8_t o = 0; o < size; ++o) {
         const bool runs = agents[o]->alive();
         if (runs != desires(o))

@@ -46,6 +46,7 @@ World::World(Config given)
     : config(std::move(given)),
       kernel(config.seed),
       servers(*this),
+      owner(*this),
       cluster(kernel, network, volumes, *this, config.version),
       oracles(*this),
       faults(*this),
@@ -54,7 +55,11 @@ World::World(Config given)
     store.desired = config.desired;
     if (!has_host()) {
         store.desired.policy = PodManagement::ordered;  // the first server founds alone
-        servers.found();
+        owner.habit = config.owner_habit;
+        if (config.adopts)
+            owner.begin();
+        else
+            servers.found();
     }
     for (std::uint8_t o = 0; o < size; ++o) {
         agents[o].emplace(*this, o);
@@ -142,6 +147,7 @@ void World::happen(const Happening& what) {
             return;
         case Kind::reconcile:
             kernel.schedule(milliseconds(500), what);
+            if (config.adopts) owner.tick();
             return reconcile();
         case Kind::client_put:
             kernel.schedule(config.put_period, what);

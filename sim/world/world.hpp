@@ -23,6 +23,7 @@
 #include "sim/world/names.hpp"
 #include "sim/world/network.hpp"
 #include "sim/world/onlooker.hpp"
+#include "sim/world/owner.hpp"
 #include "sim/world/parts.hpp"
 #include "sim/world/servers.hpp"
 #include "sim/world/store.hpp"
@@ -47,7 +48,9 @@ struct Config {
     Span put_period = milliseconds(500);
     bool backs_up = false;          // the agents know a store for backups
     bool begins_with_data = false;  // the cluster begins with a restore
-    Onlooker* onlooker = nullptr;   // must outlive the world
+    bool adopts = false;            // on servers: etcd runs without Quorate at first
+    OwnerHabit owner_habit = OwnerHabit::waits;
+    Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;
     // For tests of the oracles: another core, and an engine that does not store its journal.
     Step (*step)(State, const Event&) = &quorate::step;
@@ -184,6 +187,7 @@ class World final : private EtcdWatcher {
     Store store;
     Api api;
     Servers servers;
+    Owner owner;
     Cluster cluster;
     Oracles oracles;
     Episodes faults;

@@ -54,7 +54,7 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/facts/sizes.cpp', '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
   '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
   '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp',
-  '../../core/rules/found_etcd.cpp',
+  '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp', '../../core/rules/handover.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: together, cpp_args: ['-fno-exceptions', together_args],
   build_by_default: false)
@@ -62,6 +62,7 @@ lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, incl
   dependencies: boost, cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS'],
   build_by_default: false)
 consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
+  '../../core/consensus/hand_over.cpp',
   include_directories: root, override_options: together, cpp_args: consensus_args, build_by_default: false)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,
   override_options: together, cpp_args: together_args, build_by_default: false)

@@ -24,5 +24,17 @@ TEST(ServerLives, KeepTheInvariantsAndSettle) {
     EXPECT_GT(takeovers, 0U);
 }
 
+TEST(ServerLives, ThatBeginWithAnAdoptionDoSoToo) {
+    const std::uint64_t lives = test::variable("QUORATE_LONG").empty() ? 60 : 1'500;
+    for (std::uint64_t seed = 1; seed <= lives; ++seed) {
+        RunOptions options;
+        options.seed = seed;
+        options.place = PlaceKind::servers;
+        options.adopts = true;
+        const RunVerdict verdict = run_seed(options);
+        EXPECT_TRUE(verdict.good()) << "--adopting --seed " << seed << ": " << verdict.what;
+    }
+}
+
 }  // namespace
 }  // namespace quorate::sim

@@ -3,7 +3,7 @@
 namespace quorate {
 
 AuthStep auth_step(const AuthFacts& facts) {
-    if (!facts.enabled) return AuthStep::keep;
+    if (!facts.enabled || facts.is_adopted) return AuthStep::keep;
     if (!facts.tls) return AuthStep::switch_off;
     return facts.agents == AgentsUser::root ? AuthStep::keep : AuthStep::admit_agents;
 }
@@ -19,7 +19,7 @@ std::vector<Loss> losses_of(const AuthFacts& facts) {
                  "agents cannot authenticate in a cluster with --no-tls"}};
     // A new user has no password, so only the cluster's own client certificate gains by it. This
     // one was limited on purpose, and someone may know its password.
-    if (facts.enabled && facts.agents == AgentsUser::without_root)
+    if (auth_step(facts) == AuthStep::admit_agents && facts.agents == AgentsUser::without_root)
         return {{LossKind::users,
                  "the etcd user of the agents lacks the role root in this data, and would get it"}};
     return {};

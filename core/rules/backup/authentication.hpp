@@ -18,6 +18,7 @@ struct AuthFacts {
     AgentsUser agents = AgentsUser::missing;  // there
     bool tls = true;                          // of the cluster; without it agents have no name
     bool enabled_today = false;               // in the data that is replaced
+    bool is_adopted = false;                  // the agents log in as a user of the owner
 };
 
 enum class AuthStep : std::uint8_t {

@@ -31,6 +31,7 @@ struct Member {
     PeerPort peer_port = PeerPort::silent;
     std::optional<Metrics> metrics = {};
     std::optional<ContentHash> hash = {};  // at the same revision for all members
+    std::string client_url = {};           // that it advertises
 };
 
 struct Certificate {

@@ -1,0 +1,27 @@
+// Judges whether a running etcd can be adopted. Evidence that is missing never passes.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/rules/checkup/checkup.hpp"
+
+namespace quorate::checkup {
+
+struct AdoptionCase {
+    RunningEtcd etcd;
+    // Of the member on this machine.
+    MemberId own;
+    Version binary;  // that its next start runs
+    DiskReport disk;
+    bool data_is_in_memory = false;
+    std::optional<std::uint64_t> v2_keys;  // nullopt: they could not be counted
+};
+
+// The first reason against the adoption; nullopt: there is none.
+std::optional<Finding> refusal_to_adopt(const AdoptionCase& input);
+
+// Twelve hex digits, which change with the cluster and with its member list.
+std::string adoption_token(const RunningEtcd& etcd);
+
+}  // namespace quorate::checkup

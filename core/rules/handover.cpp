@@ -1,0 +1,86 @@
+#include "core/rules/handover.hpp"
+
+#include <algorithm>
+
+namespace quorate {
+namespace {
+
+bool adopts(const HandoverFacts& facts) { return facts.goal == Manager::quorate; }
+// A unit that is restarted runs nothing for a while, and may fail to start.
+bool goal_is_started(const HandoverFacts& facts) {
+    return facts.configured == facts.goal && (facts.running == facts.goal || facts.has_restarted);
+}
+
+bool adopted_member_runs(const HandoverFacts& facts) {
+    return adopts(facts) && goal_is_started(facts) && facts.is_adopted;
+}
+bool adopted_member_serves(const HandoverFacts& facts) {
+    return adopted_member_runs(facts) && facts.own_serves;
+}
+bool adopted_member_has_failed(const HandoverFacts& facts) {
+    return adopted_member_runs(facts) && facts.has_failed;
+}
+// A member whose data is lost cannot serve, and its owner needs it back to repair it.
+bool owner_has_it_back(const HandoverFacts& facts) {
+    return !adopts(facts) && goal_is_started(facts) && facts.is_claimed &&
+           (facts.own_serves || facts.has_failed || !facts.has_data);
+}
+bool claimed_adoption_has_failed(const HandoverFacts& facts) {
+    return adopts(facts) && facts.is_claimed && facts.has_failed;
+}
+bool handover_has_failed(const HandoverFacts& facts) { return facts.has_failed; }
+bool started_member_is_claimed(const HandoverFacts& facts) {
+    return goal_is_started(facts) && facts.is_claimed;
+}
+bool snapshot_is_missing(const HandoverFacts& facts) {
+    return adopts(facts) && facts.needs_snapshot;
+}
+bool restart_could_cost_the_quorum(const HandoverFacts& facts) {
+    return !goal_is_started(facts) && facts.own_serves && !facts.others_serve && !facts.is_forced;
+}
+bool handover_is_unclaimed(const HandoverFacts& facts) { return !facts.is_claimed; }
+bool record_needs_this_agent(const HandoverFacts& facts) {
+    return !adopts(facts) && facts.is_last_acceptor && !facts.is_forced;
+}
+bool own_member_leads(const HandoverFacts& facts) { return facts.own_leads && facts.others_serve; }
+bool unit_starts_the_other(const HandoverFacts& facts) { return facts.configured != facts.goal; }
+// The owner's flags may say that the cluster is new, and a cluster of one would then serve no keys.
+bool owner_would_start_without_data(const HandoverFacts& facts) {
+    return !adopts(facts) && !facts.has_data;
+}
+bool all_is_ready(const HandoverFacts&) { return true; }
+
+struct HandoverRow {
+    bool (*when)(const HandoverFacts&);
+    HandoverVerdict verdict;
+};
+
+// clang-format off
+constexpr HandoverRow handover_rows[] = {
+    {adopted_member_serves,         {HandoverStep::finish,        "the member serves under its agent"}},
+    {adopted_member_has_failed,     {HandoverStep::give_up,       "the member is adopted, and does not serve"}},
+    {adopted_member_runs,           {HandoverStep::wait,          "waits for the member to serve"}},
+    {owner_has_it_back,             {HandoverStep::finish,        "the unit starts etcd itself again"}},
+    {claimed_adoption_has_failed,   {HandoverStep::go_back,       "the member was not adopted; gives it back to its unit"}},
+    {handover_has_failed,           {HandoverStep::give_up,       "the member could not change hands"}},
+    {started_member_is_claimed,     {HandoverStep::wait,          "waits for the member to serve"}},
+    {snapshot_is_missing,           {HandoverStep::take_snapshot, "takes a snapshot, and compares it with the member"}},
+    {restart_could_cost_the_quorum, {HandoverStep::wait,          "waits for all other members to serve"}},
+    {handover_is_unclaimed,         {HandoverStep::claim,         "writes to the record that this member changes hands"}},
+    {record_needs_this_agent,       {HandoverStep::wait,          "waits for another agent to take over the record"}},
+    {own_member_leads,              {HandoverStep::move_leader,   "moves leadership to another member"}},
+    {unit_starts_the_other,         {HandoverStep::configure,     "changes what the unit starts"}},
+    {owner_would_start_without_data, {HandoverStep::stop,          "the member has lost its data; stops the unit"}},
+    {all_is_ready,                  {HandoverStep::restart,       "restarts the unit"}},
+};
+// clang-format on
+
+}  // namespace
+
+HandoverVerdict next_handover_step(const HandoverFacts& facts) {
+    return std::ranges::find_if(handover_rows,
+                                [&](const HandoverRow& row) { return row.when(facts); })
+        ->verdict;
+}
+
+}  // namespace quorate

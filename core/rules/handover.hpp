@@ -1,0 +1,53 @@
+// The steps by which one member changes hands between its owner's manager and Quorate, on the
+// machine of that member. An ordered decision table: the first row whose condition holds answers.
+// It asks only what is true now, so a command that was killed goes on when it is run again.
+//
+// No agent runs before a member is adopted, so `quorate adopt` carries these steps out.
+#pragma once
+
+#include <cstdint>
+
+namespace quorate {
+
+enum class Manager : std::uint8_t { none, owner, quorate };
+
+struct HandoverFacts {
+    Manager goal = Manager::quorate;
+    Manager configured = Manager::owner;  // what the unit starts
+    Manager running = Manager::owner;
+
+    // What this run of the command has done for this goal.
+    bool is_claimed = false;  // the record says that this member changes hands
+    bool has_restarted = false;
+
+    bool needs_snapshot = false;    // no member is adopted, and there is no proven snapshot
+    bool is_adopted = false;        // by the record
+    bool is_last_acceptor = false;  // the other agents could not write the record without this one
+    bool has_data = true;           // as holds_its_member() says, and its agent has not refused it
+    bool own_serves = false;
+    bool own_leads = false;  // and there is another voter
+    bool others_serve = false;
+    bool has_failed = false;  // the time is over, or etcd will not serve without a person
+    bool is_forced = false;   // a person accepts an outage, and a record that is not written
+};
+
+enum class HandoverStep : std::uint8_t {
+    wait,
+    take_snapshot,
+    claim,
+    move_leader,
+    configure,
+    restart,
+    stop,
+    finish,
+    go_back,  // the owner's manager becomes the goal
+    give_up,  // this run ends, and leaves the member as it is
+};
+
+struct HandoverVerdict {
+    HandoverStep step;
+    const char* because;
+};
+HandoverVerdict next_handover_step(const HandoverFacts& facts);
+
+}  // namespace quorate

@@ -1,0 +1,60 @@
+// Members of an adopted cluster change hands one at a time.
+#include "core/consensus/hand_over.hpp"
+
+#include <gtest/gtest.h>
+
+#include "core/rules/adoption.hpp"
+
+namespace quorate::consensus {
+namespace {
+
+RunningMember running(std::uint32_t replica) {
+    return {MemberId{replica + 1}, ClusterId{9}, {}, {}};
+}
+
+HandOver claim_of(std::uint32_t replica, VolumeClaim claim = VolumeClaim::adopting) {
+    return {claim, Ordinal{replica}, "etcd" + std::to_string(replica), ServerId{replica + 1},
+            running(replica)};
+}
+
+SharedState one_of_three_adopted() {
+    const ClusterRecord record = adopted_record({"0c6e"}, {running(0), running(1), running(2)});
+    SharedState state = adopting_acceptor({}, record, claim_of(0)).accepted->state;
+    state.record->replicas[Ordinal{0}].claim = VolumeClaim::holding;
+    return state;
+}
+
+bool is_done(const HandOver& change, SharedState& state) {
+    return !hand_over(change, {Ordinal{0}}, state);
+}
+
+TEST(HandOver, WaitsForTheMemberThatIsChangingHands) {
+    SharedState state = one_of_three_adopted();
+    ASSERT_TRUE(is_done(claim_of(1), state));
+    EXPECT_FALSE(is_done(claim_of(2), state));
+    EXPECT_FALSE(is_done(claim_of(0, VolumeClaim::returning), state));
+    ASSERT_TRUE(is_done(claim_of(1, VolumeClaim::foreign), state));
+    EXPECT_TRUE(is_done(claim_of(2), state));
+}
+
+TEST(HandOver, WaitsForAnAgentThatRepairsTheCluster) {
+    SharedState state = one_of_three_adopted();
+    state.lease.holder = Ordinal{0};
+    EXPECT_FALSE(is_done(claim_of(0, VolumeClaim::returning), state));
+}
+
+TEST(HandOver, ThatIsRepeatedLateLeavesTheMemberAdopted) {
+    SharedState state = one_of_three_adopted();
+    EXPECT_TRUE(is_done(claim_of(0), state));
+    EXPECT_EQ(VolumeClaim::holding, state.record->replicas[Ordinal{0}].claim);
+}
+
+TEST(HandOver, RefusesAMemberOfAnotherCluster) {
+    SharedState state = one_of_three_adopted();
+    HandOver stranger = claim_of(1);
+    stranger.member.cluster_id = ClusterId{10};
+    EXPECT_FALSE(is_done(stranger, state));
+}
+
+}  // namespace
+}  // namespace quorate::consensus
