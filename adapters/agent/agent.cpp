@@ -37,15 +37,23 @@
 namespace quorate::agent {
 namespace {
 
+// Readers of a journal take the ordinal from this name, and that of an adopted member may be any.
+std::string journal_owner(const AgentConfig& config) {
+    return config.adopted ? "server-" + std::to_string(config.self.value)
+                          : config.network.members.at(config.self.value).name;
+}
+
 // Probes and commands wait for the network most of the time. One thread per replica would be more
 // than enough. Four keep nine replicas probed within a period when some of them hang.
 constexpr std::size_t probe_threads = 4;
 constexpr std::size_t command_threads = 3;
 
-std::optional<etcd::Tls> tls_of(const AgentConfig& config, const std::string& name) {
-    if (!config.tls) return std::nullopt;
+EtcdKeys etcd_keys_of(const AgentConfig& config) {
+    if (config.adopted) return config.adopted->keys();
+    if (!config.tls) return {};
     const std::filesystem::path& pki = config.paths.pki;
-    return etcd::Tls{pki / "ca.crt", pki / (name + ".crt"), pki / (name + ".key")};
+    return {etcd::Tls{pki / "ca.crt", pki / "client.crt", pki / "client.key"},
+            etcd::Tls{pki / "ca.crt", pki / "peer.crt", pki / "peer.key"}};
 }
 
 // How this agent reaches the etcd of every replica, and keeps asking each for its status.
@@ -53,7 +61,7 @@ struct Probing {
     Probing(Loop& loop, const AgentConfig& config, const Settings& settings, log::Log& log,
             std::function<void(Observation)> post)
         : members(settings, {config.network.own_client_url, config.network.own_peer_url},
-                  tls_of(config, "client"), tls_of(config, "peer")),
+                  etcd_keys_of(config)),
           tasks(loop, probe_threads),
           names(loop, {host_of(settings.addresses.at(settings.self.value))},
                 [&log](const std::string& line) { log.line(log::Level::warning, line); }),
@@ -335,9 +343,8 @@ AgentResult start_and_run(AgentConfig config, Place& place) {
     auto log = paths.agent_log.empty() ? log::Log::to_stderr() : log::Log::open(paths.agent_log);
     if (!log) return ends_with(Exit::failed, log.error());
     auto opening = std::async(
-        std::launch::async,
-        [journal = paths.journal, max = Bytes{config.journal_bytes_max},
-         owner = config.network.members.at(config.self.value).name, release = config.release] {
+        std::launch::async, [journal = paths.journal, max = Bytes{config.journal_bytes_max},
+                             owner = journal_owner(config), release = config.release] {
             return Journaling::open(journal, owner, release, max, clock::wall());
         });
     if (auto prepared = place.prepare(config); !prepared) return prepared;

@@ -10,11 +10,15 @@ std::shared_ptr<etcd::Client> Members::client(Ordinal ordinal) {
     if (!ways.client) {
         const ReplicaAddress& address = addresses_.at(ordinal.value);
         const bool own = ordinal == self_;
-        auto made = etcd::Client::create(
+        etcd::Endpoint endpoint =
             own ? own_
                 : etcd::Endpoint{address.client_url, address.peer_url,
-                                 ways.by_address ? ways.address : std::string()},
-            tls_, peer_tls_);
+                                 ways.by_address ? ways.address : std::string()};
+        endpoint.login = keys_.login;
+        for (const ReplicaAddress& other : addresses_)
+            if (endpoint.login && &other != &address)
+                endpoint.login->other_members.push_back(other.client_url);
+        auto made = etcd::Client::create(std::move(endpoint), keys_.client, keys_.peer);
         // Our own URLs are valid, and the certificates were checked when the agent started.
         QUORATE_REQUIRE(made.has_value());
         ways.client = std::move(*made);
@@ -25,7 +29,7 @@ std::shared_ptr<etcd::Client> Members::client(Ordinal ordinal) {
 void Members::came_from(Ordinal ordinal, const std::string& address) {
     const std::lock_guard guard(mutex_);
     Ways& ways = ways_[ordinal.value];
-    if (address.empty() || !tls_ || ordinal == self_ || ways.address == address) return;
+    if (address.empty() || !keys_.client || ordinal == self_ || ways.address == address) return;
     ways.address = address;
     if (ways.by_address) ways.client.reset();
 }

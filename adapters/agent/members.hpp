@@ -8,6 +8,7 @@
 #include <mutex>
 #include <optional>
 
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/etcd/client.hpp"
 #include "core/model/policy.hpp"
 
@@ -16,14 +17,12 @@ namespace quorate::agent {
 class Members {
   public:
     // `own`: how this agent connects to its own etcd. It connects to the others as they are
-    // advertised. `peer_tls`: for peer ports, which accept only the certificates of peers.
-    Members(const Settings& settings, etcd::Endpoint own, std::optional<etcd::Tls> tls,
-            std::optional<etcd::Tls> peer_tls)
+    // advertised.
+    Members(const Settings& settings, etcd::Endpoint own, EtcdKeys keys)
         : addresses_(settings.addresses),
           self_(settings.self),
           own_(std::move(own)),
-          tls_(std::move(tls)),
-          peer_tls_(std::move(peer_tls)) {}
+          keys_(std::move(keys)) {}
 
     // Never null for an ordinal of the settings. Any thread may call.
     std::shared_ptr<etcd::Client> client(Ordinal ordinal);
@@ -36,7 +35,7 @@ class Members {
     // False: no address is known.
     bool turn(Ordinal ordinal);
 
-    const std::optional<etcd::Tls>& tls() const { return tls_; }  // for client ports
+    const std::optional<etcd::Tls>& tls() const { return keys_.client; }  // for client ports
 
   private:
     struct Ways {
@@ -48,8 +47,7 @@ class Members {
     std::vector<ReplicaAddress> addresses_;
     Ordinal self_;
     etcd::Endpoint own_;
-    std::optional<etcd::Tls> tls_;
-    std::optional<etcd::Tls> peer_tls_;
+    EtcdKeys keys_;
     std::mutex mutex_;
     std::map<std::uint32_t, Ways> ways_;
 };

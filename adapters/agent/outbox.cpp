@@ -82,6 +82,25 @@ std::vector<std::string> etcd_environment() {
     return environment;
 }
 
+Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& settings,
+                                   const StartEtcd& start) {
+    process::Spec spec;
+    spec.program = config.etcd;
+    if (!config.adopted) {
+        spec.arguments = etcd_arguments(config, settings, start);
+        spec.environment = etcd_environment();
+        return spec;
+    }
+    const std::filesystem::path& copy = config.paths.etcd_config;
+    auto launch = QUORATE_TRY(config.adopted->launch(adopted_etcd_changes(config, start), copy));
+    // On a full disk the last copy serves, if it is the same.
+    if (!launch.config_text.empty() && read_file(copy) != launch.config_text)
+        QUORATE_TRY(replace_file(copy, launch.config_text));
+    spec.arguments = std::move(launch.arguments);
+    spec.environment = std::move(launch.environment);
+    return spec;
+}
+
 std::string locked_by(const disk::Volume& volume) {
     const std::string holders = lock_holders(volume.root / "etcd");
     return holders.empty() ? "" : "locked by " + holders;
@@ -402,10 +421,9 @@ Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {
 void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     // The core asks again if it missed the answer: etcd already runs.
     if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
-    process::Spec spec;
-    spec.program = config_.etcd;
-    spec.arguments = etcd_arguments(config_, settings_, start);
-    spec.environment = etcd_environment();
+    auto made = etcd_command(config_, settings_, start);
+    if (!made) return ended({command.id, outcome_of(made.error(), Refusal::disk), Nothing{}});
+    process::Spec& spec = *made;
     // Without this socket, the next regular probe finds out a little later.
     auto ready = process::ReadySocket::open(loop_, [this] { prober_.ask_now(config_.self); });
     if (ready) {

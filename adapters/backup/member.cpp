@@ -82,6 +82,13 @@ Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://")) tls = QUORATE_TRY(tls_for(access, scratch));
     const auto login = QUORATE_TRY(login_for(access));
+    ServingMember member = QUORATE_TRY(member_at(url, tls, login));
+    if (!access.keys.empty()) member.signing_key = fs::path(access.keys) / pki::signing_key_file;
+    return member;
+}
+
+Result<ServingMember> member_at(const std::string& url, const std::optional<etcd::Tls>& tls,
+                                const std::optional<etcd::Login>& login) {
     auto client = etcd::Client::create({.client_url = url, .peer_url = "", .login = login}, tls);
     if (!client) return tl::unexpected(client.error());
     const MemberStatus status = (*client)->status(member_patience);
@@ -101,7 +108,7 @@ Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access
          name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},
         std::move(*client),
         {},
-        access.keys.empty() ? fs::path() : fs::path(access.keys) / pki::signing_key_file,
+        {},
         etcd::ClientPort{url, tls}};
 }
 

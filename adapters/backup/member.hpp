@@ -42,5 +42,7 @@ struct EtcdAccess {
 // authentication does not let this client read.
 Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access,
                                 const std::filesystem::path& scratch);
+Result<ServingMember> member_at(const std::string& url, const std::optional<etcd::Tls>& tls,
+                                const std::optional<etcd::Login>& login);
 
 }  // namespace quorate::backup

@@ -104,18 +104,24 @@ void read_hashes(const std::map<MemberId, std::unique_ptr<etcd::Client>>& client
 Result<RunningEtcd> survey(const std::string& url, const backup::EtcdAccess& access,
                            const std::filesystem::path& scratch) {
     const auto first = QUORATE_TRY(backup::member_at(url, access, scratch));
-    const std::optional<etcd::Tls>& tls = first.port->tls;
     std::optional<etcd::Login> login;
     if (!access.user.empty()) {
         const std::string password = QUORATE_TRY(read_password(access.password_file));
         login = etcd::Login{access.user, password};
     }
+    return survey(first, login);
+}
+
+Result<RunningEtcd> survey(const backup::ServingMember& first,
+                           const std::optional<etcd::Login>& login) {
+    const auto& [url, tls] = *first.port;
     const auto answer = first.client->members(Freshness::local, call_deadline);
     const auto* list = std::get_if<MemberList>(&answer);
     if (list == nullptr || list->members.empty() || list->members.size() > members_max)
         return unavailable("gives no usable list of its members; try another endpoint", url);
     auto urls =
         etcd::client_urls({.client_url = url, .peer_url = "", .login = login}, tls, call_deadline);
+    auto advertised = urls;
     urls[first.client->status(call_deadline).member_id] = url;
 
     RunningEtcd found;
@@ -126,6 +132,7 @@ Result<RunningEtcd> survey(const std::string& url, const backup::EtcdAccess& acc
     std::map<MemberId, std::unique_ptr<etcd::Client>> clients;
     for (const ListedMember& listed : list->members) {
         Member& member = found.members.emplace_back(Member{listed});
+        member.client_url = advertised[listed.id];
         if (listed.name.empty()) continue;
         member.peer_port = probe_peer_port(listed, list->cluster_id, found);
         // A password that was given for TLS must not follow the list to a port without it.

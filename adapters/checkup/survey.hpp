@@ -9,5 +9,7 @@ namespace quorate::checkup {
 // Fails as backup::member_at() does.
 Result<RunningEtcd> survey(const std::string& url, const backup::EtcdAccess& access,
                            const std::filesystem::path& scratch);
+Result<RunningEtcd> survey(const backup::ServingMember& first,
+                           const std::optional<etcd::Login>& login);
 
 }  // namespace quorate::checkup

@@ -12,4 +12,15 @@ AgentConfig config_with(const Choices& choices) {
     return config;
 }
 
+std::vector<std::string> arguments_in_force(const Choices& choices,
+                                            const std::optional<OwnersEtcd>& adopted) {
+    std::vector<std::string> arguments = extra_arguments_of(choices);
+    if (!adopted) return arguments;
+    const std::vector<std::string> owners = adopted->storage_arguments();
+    arguments.insert(arguments.begin(), owners.begin(), owners.end());
+    if (choices.snapshot_count != Choices().snapshot_count)
+        arguments.push_back("--snapshot-count=" + std::to_string(choices.snapshot_count));
+    return arguments;
+}
+
 }  // namespace quorate::agent

@@ -11,6 +11,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/config/backup_settings.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/config/paths.hpp"
 #include "adapters/config/settings.hpp"
 #include "core/model/operation.hpp"
@@ -82,7 +83,8 @@ struct AgentConfig {
     Network network;
     std::filesystem::path etcd;  // the binary, absolute; its version is in settings
     Version etcd_version;
-    bool tls = true;
+    bool tls = true;  // etcd has certificates of the cluster's CA
+    std::optional<OwnersEtcd> adopted;
     std::uint32_t snapshot_count = 10'000;     // 10000 when below 1, as in vCluster
     std::vector<std::string> extra_arguments;  // for etcd; already checked
     Policy policy;
@@ -97,5 +99,9 @@ struct AgentConfig {
 
 // With the values that a person has chosen; the place adds the rest.
 AgentConfig config_with(const Choices& choices);
+
+// For AgentConfig::extra_arguments: a person's settings win over those of an adopted etcd's owner.
+std::vector<std::string> arguments_in_force(const Choices& choices,
+                                            const std::optional<OwnersEtcd>& adopted);
 
 }  // namespace quorate::agent

@@ -159,4 +159,25 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
     return arguments;
 }
 
+// The owner's name and peer URL count only for a member that joins, and must then be the listed
+// ones.
+EtcdOptions adopted_etcd_changes(const AgentConfig& config, const StartEtcd& start) {
+    const ReplicaAddress& own = config.network.members.at(config.self.value);
+    std::vector<std::string> arguments = start.flags;
+    // A check at the start is the owner's choice, and --feature-gates would replace the owner's.
+    std::erase_if(arguments, [](const std::string& flag) {
+        return flag.find("corrupt-check") != flag.npos || flag.find("CorruptCheck") != flag.npos;
+    });
+    std::ranges::copy(config.extra_arguments, std::back_inserter(arguments));
+    EtcdOptions changes = options_in(arguments);
+    changes["name"] = own.name;
+    changes["data-dir"] = config.adopted->option("data-dir", config.adopted->data_directory());
+    changes["initial-advertise-peer-urls"] = own.peer_url;
+    changes["initial-cluster"] =
+        start.initial_cluster.empty() ? own.name + "=" + own.peer_url : start.initial_cluster;
+    changes["initial-cluster-state"] = start.founding ? "new" : "existing";
+    changes["initial-cluster-token"] = start.token;
+    return changes;
+}
+
 }  // namespace quorate::agent

@@ -16,6 +16,9 @@ namespace quorate::agent {
 std::vector<std::string> etcd_arguments(const AgentConfig& config, const Settings& settings,
                                         const StartEtcd& start);
 
+// The same for an adopted etcd: the options that differ from its owner's.
+EtcdOptions adopted_etcd_changes(const AgentConfig& config, const StartEtcd& start);
+
 // The last --quota-backend-bytes, as etcd reads it: below 0 is no limit, 0 etcd's default. nullopt:
 // it is not given, or not a number.
 std::optional<std::int64_t> named_quota(const std::vector<std::string>& arguments);

@@ -3,9 +3,9 @@ adapters_settings = static_library('adapters_settings', 'settings.cpp', 'yaml_re
   include_directories: root, link_with: [core_model, adapters_files], dependencies: yaml)
 
 adapters_config = static_library('adapters_config',
-  'backup_settings.cpp', 'etcd_arguments.cpp', 'agent_config.cpp', 'quota.cpp',
+  'backup_settings.cpp', 'etcd_arguments.cpp', 'agent_config.cpp', 'quota.cpp', 'owners_etcd.cpp',
   include_directories: root,
-  link_with: [adapters_settings, adapters_machine, adapters_peer, core_rules],
-  dependencies: json, override_options: light + together)
+  link_with: [adapters_settings, adapters_machine, adapters_peer, adapters_etcd, core_rules],
+  dependencies: [json, yaml], override_options: light + together)
 
 subdir('vcluster')

@@ -21,6 +21,7 @@ struct Paths {
     std::filesystem::path etcd_log;
     std::filesystem::path rebuild_log;
     std::filesystem::path pki;
+    std::filesystem::path etcd_config = {};  // the copy of an adopted etcd's configuration file
     // Of the running agent only. They do not outlive the machine or the pod.
     std::filesystem::path lock;
     std::filesystem::path etcd_pid;

@@ -371,7 +371,10 @@ Result<std::string> keep_before_upgrade(const Volume& volume, const Upgrade& upg
 
 fs::path workplace(const Volume& volume) {
     const WorkDirectory etcd = etcd_of(volume);
-    return on_one_mount(etcd.path, volume.root) ? volume.root : folder_inside(etcd);
+    // A link may lead to another mount only in the sandbox of a unit, and commands run outside it.
+    std::error_code error;
+    const bool is_apart = fs::is_symlink(etcd.path, error) || !on_one_mount(etcd.path, volume.root);
+    return is_apart ? folder_inside(etcd) : volume.root;
 }
 
 Result<void> move_in(const Volume& volume, const fs::path& prepared) {

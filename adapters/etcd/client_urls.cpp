@@ -14,7 +14,9 @@ std::map<MemberId, std::string> client_urls(const Endpoint& endpoint, const std:
     std::map<MemberId, std::string> urls;
     if (const auto* list = std::get_if<pb::MemberListResponse>(&answer))
         for (const pb::Member& member : list->members())
-            if (!member.clienturls().empty()) urls[MemberId{member.id()}] = member.clienturls(0);
+            if (!member.clienturls().empty())
+                urls[MemberId{member.id()}] =
+                    url_for_others({member.clienturls().begin(), member.clienturls().end()});
     return urls;
 }
 

@@ -7,7 +7,7 @@
 
 namespace quorate::etcd {
 
-// The first of each member. Empty: the endpoint did not list them.
+// One of each member, as url_for_others() chooses it. Empty: the endpoint did not list them.
 std::map<MemberId, std::string> client_urls(const Endpoint& endpoint, const std::optional<Tls>& tls,
                                             Span deadline);
 

@@ -141,6 +141,9 @@ Answer<std::string> Link::log_in(gpr_timespec until) {
     request.set_name(login_->user);
     request.set_password(login_->password);
     auto answer = send(methods::authenticate.path, request.SerializeAsString(), "", until);
+    if (const auto* refusal = std::get_if<Refused>(&answer))
+        if (refusal->refusal == Refusal::learner_unsupported && !login_->other_members.empty())
+            return log_in_elsewhere(until);
     if (const auto* unclear = std::get_if<Unknown>(&answer)) {
         if (unclear->text.ends_with(authentication_is_off)) return std::string();
         if (unclear->text.find(login_failed) != std::string::npos)
@@ -158,6 +161,18 @@ Answer<std::string> Link::log_in(gpr_timespec until) {
                 return Unknown{"the answer to a login is malformed"};
             return response.token();
         });
+}
+
+// Each attempt asks the next member, so that one that hangs does not take the time of all.
+Answer<std::string> Link::log_in_elsewhere(gpr_timespec until) {
+    std::unique_lock lock(mutex_);
+    const std::size_t next = logins_elsewhere_++ % login_->other_members.size();
+    lock.unlock();
+    const auto url = parse_url(login_->other_members[next]);
+    if (!url) return Unknown{url.error().what};
+    const auto link = create(*url, tls_, {}, Login{login_->user, login_->password});
+    if (!link) return Unknown{link.error().what};
+    return (*link)->log_in(until);
 }
 
 // A token ends when it is unused for five minutes, when the member restarts, and for some kinds of

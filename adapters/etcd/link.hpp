@@ -77,6 +77,7 @@ class Link {
     Answer<Done> stream(const char* method, const std::string& request, const std::string& token,
                         gpr_timespec until, const Take& take);
     Answer<std::string> log_in(gpr_timespec until);
+    Answer<std::string> log_in_elsewhere(gpr_timespec until);
     template <class T, class Attempt>
     Answer<T> with_token(gpr_timespec until, const Attempt& attempt);
 
@@ -101,6 +102,7 @@ class Link {
     const std::optional<Login> login_;
     std::mutex mutex_;
     std::optional<std::string> token_;  // of the last login; empty: authentication was off
+    std::size_t logins_elsewhere_ = 0;
     Channel channel_;
     Credentials accepted_;  // by the member, in the last call that reached it; null: none yet
     std::vector<FileStamp> stamps_;  // of the files that `of_files_` was made from

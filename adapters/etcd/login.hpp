@@ -2,12 +2,15 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace quorate::etcd {
 
 struct Login {
     std::string user;
     std::string password;
+    // The client URLs of other members. A learner gives no token, but takes theirs.
+    std::vector<std::string> other_members = {};
 };
 
 }  // namespace quorate::etcd

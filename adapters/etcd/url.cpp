@@ -63,6 +63,14 @@ Result<Url> parse_url(std::string_view text) {
     return url;
 }
 
+std::string url_for_others(const std::vector<std::string>& urls) {
+    for (const std::string& text : urls)
+        if (const auto url = parse_url(text);
+            url && url->host != "localhost" && url->host != "::1" && !url->host.starts_with("127."))
+            return text;
+    return urls.empty() ? "" : urls.front();
+}
+
 std::string authority(const Url& url) {
     const bool brackets = url.host.find(':') != std::string::npos;
     return (brackets ? "[" + url.host + "]" : url.host) + ":" + url.port;

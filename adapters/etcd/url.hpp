@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapters/base/result.hpp"
 
@@ -18,6 +19,9 @@ struct Url {
 
 // Accepts http or https://HOST:PORT with an optional final slash.
 Result<Url> parse_url(std::string_view text);
+
+// Of the URLs that a member advertises, the first that is not on loopback, or else the first.
+std::string url_for_others(const std::vector<std::string>& urls);
 
 // HOST:PORT, with brackets where the host needs them.
 std::string authority(const Url& url);

@@ -44,6 +44,10 @@ class Layout {
     std::filesystem::path name() const { return cluster() / "name"; }    // of the cluster
     std::filesystem::path token() const { return cluster() / "token"; }  // the long-lived one
     std::filesystem::path tls_names() const { return cluster() / "tls-names"; }
+    // These three only for an adopted cluster (adapters/config/owners_etcd.hpp).
+    std::filesystem::path adopted_members() const { return cluster() / "members.json"; }
+    std::filesystem::path owners_start() const { return cluster() / "owner.json"; }
+    std::filesystem::path etcd_config() const { return cluster() / "etcd.yaml"; }
     std::filesystem::path server_socket() const {
         return socket(Ordinal{0}).parent_path() / "server.sock";
     }

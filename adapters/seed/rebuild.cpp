@@ -55,14 +55,14 @@ class Rebuilding {
     }
 
     Result<void> snapshot_of_forced() {
-        auto forced =
-            PrivateEtcd::start({config_.etcd,
-                                work() / "copy",
-                                config_.paths.rebuild_log,
-                                command_.name,
-                                config_.tls ? std::optional(config_.paths.pki) : std::nullopt,
-                                {"--force-new-cluster"}},
-                               deadline_);
+        auto forced = PrivateEtcd::start(
+            {config_.etcd,
+             work() / "copy",
+             config_.paths.rebuild_log,
+             command_.name,
+             config_.tls || config_.adopted ? std::optional(config_.paths.pki) : std::nullopt,
+             {"--force-new-cluster"}},
+            deadline_);
         if (!forced) return tl::unexpected(forced.error());
         former_timeline_ = (*forced)->client().status(deadline_).cluster_id;
         const fs::path snapshot = work() / "snapshot.db";

@@ -387,12 +387,13 @@ Result<std::string> stage_source(const Staging& staging, const disk::Volume& vol
                                  const RestoreSource& source, Revision served, const Warn& warn) {
     const auto fetched = fetch_source(source, staging.snapshot(), warn, staging.changes());
     if (!fetched) return tl::unexpected(with_advice(fetched.error(), volume));
-    const AuthStep step = QUORATE_TRY(staging.commit({volume, source.quota, source.tls},
-                                                     {.title = without_secrets(source.place),
-                                                      .served = served,
-                                                      .ancestry = fetched->ancestry,
-                                                      .give_up = source.give_up},
-                                                     fetched->losses));
+    const AuthStep step =
+        QUORATE_TRY(staging.commit({volume, source.quota, source.tls, source.is_adopted},
+                                   {.title = without_secrets(source.place),
+                                    .served = served,
+                                    .ancestry = fetched->ancestry,
+                                    .give_up = source.give_up},
+                                   fetched->losses));
     if (step == AuthStep::admit_agents) warn(admission_in_words());
     return fetched->title;
 }

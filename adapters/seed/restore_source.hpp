@@ -32,6 +32,7 @@ struct RestoreSource {
     std::string etcd = {};  // the program that replays the log of a database; empty: from PATH
     Bytes quota = {};
     bool tls = true;
+    bool is_adopted = false;
 };
 
 struct Fetched {

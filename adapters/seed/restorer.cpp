@@ -51,7 +51,8 @@ void Restorer::prepare(CommandId id, const PrepareData& command) {
     const auto record = hooks_.record();
     PreparationJob job{
         command,
-        {volume_, quota_in_force(config_.extra_arguments), config_.tls},
+        {volume_, quota_in_force(config_.extra_arguments), config_.tls,
+         config_.adopted.has_value()},
         config_.etcd,
         config_.etcd_version,
         config_.paths.etcd_log.parent_path() / "restore.log",

@@ -179,6 +179,7 @@ Result<void> check_size(const Seed& seed, const fs::path& snapshot) {
 Result<AuthFacts> auth_facts_at(const Seed& seed, const fs::path& snapshot) {
     AuthFacts facts = revisions::auth_facts(QUORATE_TRY(revisions::read_users(snapshot)));
     facts.tls = seed.tls;
+    facts.is_adopted = seed.is_adopted;
     // A database that is missing or damaged has no authentication that could be kept.
     const auto today = revisions::read_users(seed.volume.root / "etcd/member/snap/db");
     facts.enabled_today = today && today->enabled;

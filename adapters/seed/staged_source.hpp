@@ -31,6 +31,7 @@ struct Seed {
     disk::Volume volume;
     Bytes quota;  // of etcd's database; see quota_in_force()
     bool tls = true;
+    bool is_adopted = false;
 };
 
 struct SourceFacts {

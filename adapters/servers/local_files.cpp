@@ -7,6 +7,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
 #include "core/wire/consensus.hpp"
 
@@ -16,8 +17,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NamedClient, name, uses_gateway, directory)
 
 namespace quorate::servers {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ServerOptions, name, bind, advertise, tls_names, etcd, doors,
-                                   config_dir, port_base)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ServerOptions, name, bind, advertise, tls_names,
+                                                etcd, doors, config_dir, port_base, is_adopted)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, options, token, mount, clients)
 
 namespace {
@@ -41,6 +42,12 @@ tl::unexpected<Failure> damaged_file(const std::string& why, const std::filesyst
 }
 
 }  // namespace
+
+std::vector<std::uint16_t> ports_of_replica(const ServerOptions& options) {
+    const Ports ports(options.port_base);
+    if (options.is_adopted) return {ports.reports};
+    return {ports.client, ports.peer, ports.reports};
+}
 
 Result<LocalServer> read_local_server(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(layout.server()));

@@ -27,8 +27,12 @@ struct ServerOptions {
     std::vector<std::string> doors;  // https://HOST:PORT of other servers
     std::string config_dir;          // empty: it has none
     std::uint16_t port_base = 0;
+    bool is_adopted = false;  // etcd has the names and ports of its owner
     bool operator==(const ServerOptions&) const = default;
 };
+
+// Those of etcd, unless it is adopted, and that for the reports of agents.
+std::vector<std::uint16_t> ports_of_replica(const ServerOptions& options);
 
 // As in a Greeting.
 inline const std::string& advertised_address(const ServerOptions& options) {

@@ -142,16 +142,20 @@ Result<std::shared_ptr<FileDescriptor>> hold_port(const std::string& address, st
                    "port " + std::to_string(port));
 }
 
+PortState try_port(const std::string& address, std::uint16_t port) {
+    const AddressList to = look_up(address, port, AI_NUMERICHOST);
+    if (!to) return PortState::silent;
+    const FileDescriptor probe(::socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const timeval limit{connect_seconds, 0};  // Linux applies it to connect() too
+    ::setsockopt(probe.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+    if (::connect(probe.get(), to->ai_addr, to->ai_addrlen) == 0) return PortState::open;
+    return errno == ECONNREFUSED ? PortState::closed : PortState::silent;
+}
+
 std::optional<std::uint16_t> first_closed_port(const std::string& address,
                                                const std::vector<std::uint16_t>& ports) {
-    for (const std::uint16_t port : ports) {
-        const AddressList to = look_up(address, port, AI_NUMERICHOST);
-        if (!to) return port;
-        const FileDescriptor probe(::socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-        const timeval limit{connect_seconds, 0};  // Linux applies it to connect() too
-        ::setsockopt(probe.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-        if (::connect(probe.get(), to->ai_addr, to->ai_addrlen) != 0) return port;
-    }
+    for (const std::uint16_t port : ports)
+        if (try_port(address, port) != PortState::open) return port;
     return std::nullopt;
 }
 

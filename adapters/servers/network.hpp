@@ -63,7 +63,10 @@ std::string address_towards(const std::string& other);
 
 // Listens there for as long as the result exists, and answers nothing. Refused: the port is in use.
 Result<std::shared_ptr<FileDescriptor>> hold_port(const std::string& address, std::uint16_t port);
-// The first of these ports that accepts no connection within three seconds. Blocks.
+// `silent`: no answer within three seconds, or no route. Blocks.
+enum class PortState { open, closed, silent };
+PortState try_port(const std::string& address, std::uint16_t port);
+// The first of these ports that is not open. Blocks.
 std::optional<std::uint16_t> first_closed_port(const std::string& address,
                                                const std::vector<std::uint16_t>& ports);
 

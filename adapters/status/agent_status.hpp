@@ -21,6 +21,7 @@ enum class Phase : std::uint8_t {
     unknown,    // no agent answers, and nothing else tells
     following,  // only in the view of one agent: another has the lease, or none has
     forming,
+    adopting,
     steady,
     growing,
     shrinking,

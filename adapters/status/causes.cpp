@@ -66,9 +66,10 @@ std::string step_after(const AgentConfig& config, ExitClass exit) {
     if (exit == ExitClass::disk_full)
         return "free up space on the volume that holds " + config.paths.volume.string() +
                ", or expand the volume";
-    const std::string setting = in_a_pod(config)
-                                    ? "controlPlane.backingStore.etcd.embedded.extraArgs"
-                                    : "the etcd_arguments setting";
+    const std::string setting =
+        config.adopted     ? "the options that " + config.adopted->start().unit + " gives to etcd"
+        : in_a_pod(config) ? "controlPlane.backingStore.etcd.embedded.extraArgs"
+                           : "the etcd_arguments setting";
     if (exit == ExitClass::bad_arguments) return "correct " + setting;
     const bool may_be_arguments = exit == ExitClass::unknown && !config.extra_arguments.empty();
     return "if it happens again, read " + config.paths.etcd_log.string() +
@@ -144,7 +145,26 @@ Finding writes_are_refused(const AgentConfig& config, const std::string& error) 
             .unready = "WritesRefused"};
 }
 
+static Finding owner_refuses_agents(const AgentConfig& config) {
+    const OwnersStart& start = config.adopted->start();
+    return {
+        .topic = Topic::replica,
+        .replica = config.self,
+        .what = "etcd authentication rejects the agents",
+        .doing = "members keep serving, but none can be added or replaced",
+        .next_step = {start.access.user.empty()
+                          ? "on each machine, add --user and --password-file of a user with the "
+                            "role root after `adopt run` in the drop-in of " +
+                                start.unit + ", and restart that unit"
+                          : "give the user " + start.access.user +
+                                " the role root, or put its "
+                                "password into " +
+                                start.access.password_file +
+                                " on each machine and run systemctl reload " + start.unit}};
+}
+
 Finding agents_are_refused(const AgentConfig& config) {
+    if (config.adopted) return owner_refuses_agents(config);
     const std::string etcdctl =
         (in_a_pod(config) ? "kubectl exec -it " + pod_of(config) + " --namespace " +
                                 namespace_of(config) + " -- "

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/base/wording.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/quorum.hpp"
 
 namespace quorate::agent {
@@ -85,6 +86,10 @@ std::vector<Finding> findings_from(const Known& known, const Desired& desired,
     std::vector<Ordinal> expected = desired.ordinals();
     for (const Ordinal agent : known.agents)
         if (!desired.includes(agent)) expected.push_back(agent);
+    // A member that is not adopted has no agent.
+    if (known.record)
+        for (const Ordinal replica : unadopted_replicas(*known.record))
+            std::erase(expected, replica);
     std::vector<Diagnosis> all;
     for (const AgentStatus& answer : answers)
         all.emplace_back(answer.view.diagnosis).self = answer.self.ordinal;
@@ -186,6 +191,7 @@ Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterVie
     if (status.desired.value_or(0) == 0) return Phase::paused;
     if (any_says(answers, Phase::rebuilding)) return Phase::rebuilding;
     if (view.quorum_lost && !serving) return Phase::quorum_lost;
+    if (is_adopting(known.record)) return Phase::adopting;
     const bool is_complete = is_steady(known, status, view, answers);
     if (view.phase == Phase::joining && !is_complete) return Phase::joining;
     if (view.stage != RecordStage::formed) return Phase::forming;

@@ -8,3 +8,5 @@ test('release', python, args: [files('release_test.py'), source_root, quorate], 
   env: quiet, suite: 'deploy', timeout: 600)
 test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: quorate,
   env: quiet, suite: ['deploy', 'long'], timeout: 1500)
+test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: quorate,
+  env: quiet, suite: ['deploy', 'long'], timeout: 3000)

@@ -121,7 +121,7 @@ class Machine:
     def must(self, line):
         done = self.attempt(line)
         if done.returncode != 0:
-            log = self.attempt("journalctl --unit quorate --lines 40; quorate status").stdout
+            log = self.attempt("journalctl --unit quorate --unit etcd --lines 40; quorate status").stdout
             raise AssertionError(f"{self.name}$ {line}\n{done.stdout}{done.stderr}{log}")
         return done.stdout
 
@@ -338,7 +338,9 @@ def make_network():
     run("sh", "-ec", script)
 
 
-if __name__ == "__main__":
+def main():
+    """Runs the cases of the program that was started, in namespaces of their own."""
+    global PACKAGE
     etcd = built_etcd()
     if etcd is None or os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
         print("needs root, tools/setup --systemd and tools/etcd-versions 3.6")
@@ -352,3 +354,7 @@ if __name__ == "__main__":
         run(ROOT / "tools/release", "--build", BUILD, "--etcd", etcd, release)
         (PACKAGE,) = pathlib.Path(release).glob("*.deb")
         unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[3:]])
+
+
+if __name__ == "__main__":
+    main()

@@ -13,6 +13,7 @@
 #include <cstdlib>
 
 #include "adapters/base/files.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
@@ -147,7 +148,17 @@ Result<void> must_not_be_a_server(const machine::Layout& layout, const std::stri
     return {};
 }
 
+Result<void> must_not_be_adopted(const machine::Layout& layout) {
+    std::error_code unreadable;
+    if (!std::filesystem::exists(layout.adopted_members(), unreadable)) return {};
+    return refused("is the directory of an adopted member; start it with " + start_command(layout) +
+                       ", or give it back with quorate adopt undo",
+                   layout.root());
+}
+
 std::string start_command(const machine::Layout& layout) {
+    if (const auto adopted = agent::read_owners_etcd(layout); adopted && *adopted)
+        return "systemctl start " + (*adopted)->start().unit;
     if (!is_server(layout)) return "quorate up" + in_dir(layout);
     return is_installed(layout) ? "systemctl start quorate" : "quorate server" + in_dir(layout);
 }
@@ -163,9 +174,10 @@ Result<void> check_service_can_write(const machine::Layout& layout, const std::s
     for (const char* closed :
          {"/boot/", "/etc/", "/home/", "/root/", "/tmp/", "/usr/", "/var/tmp/"})
         if ((path + "/").starts_with(closed) && !path.starts_with(layout.root().string() + "/"))
-            return refused(std::string("the service cannot write in ") + closed +
-                               "; use a place in /srv or /var that belongs to the user quorate",
-                           path);
+            return refused(
+                std::string("the service cannot write in ") + closed +
+                    "; use a place in /srv or /var that belongs to the user of the service",
+                path);
     return {};
 }
 

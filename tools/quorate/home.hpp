@@ -35,6 +35,8 @@ Result<void> must_own(const machine::Layout& layout);
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
 // Refused in the directory of a server: `instead` names what does this there.
 Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead);
+// Refused in the directory of an adopted member, which its owner's unit runs.
+Result<void> must_not_be_adopted(const machine::Layout& layout);
 
 // It is the directory of quorate.service on this machine.
 bool is_installed(const machine::Layout& layout);

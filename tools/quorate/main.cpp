@@ -19,6 +19,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_up(program);
     add_down(program);
     add_server(program);
+    add_adopt(program);
     add_token(program);
     add_scale(program);
     add_status(program, directory_locator);

@@ -6,6 +6,7 @@
 #include "adapters/base/random.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/config/agent_config.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/places/machine/setup.hpp"
@@ -61,8 +62,10 @@ Result<agent::RestoreSource> source_for(const Layout& layout, agent::RestoreSour
     const auto setup = QUORATE_TRY(read_setup(layout.setup()));
     if (!setup) return refused("is missing; run quorate up", layout.setup());
     source.etcd = etcd_of(*setup, Ordinal{0});
-    source.quota = agent::quota_in_force(agent::extra_arguments_of(setup->choices));
+    const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout));
+    source.quota = agent::quota_in_force(agent::arguments_in_force(setup->choices, adopted));
     source.tls = setup->tls;
+    source.is_adopted = adopted.has_value();
     return source;
 }
 

@@ -71,10 +71,17 @@ std::optional<Addresses> addresses_of(const std::vector<ListedMember>& members) 
 
 Result<void> write_client_env(const Layout& layout, const Setup& setup, std::uint32_t replicas) {
     if (replicas == 0) return {};
-    return write_client_env(layout, setup.tls, endpoints(setup.tls, setup.port_base, replicas));
+    return write_client_env(layout,
+                            setup.tls ? std::optional(client_keys_of(layout)) : std::nullopt,
+                            endpoints(setup.tls, setup.port_base, replicas));
 }
 
-Result<void> write_client_env(const Layout& layout, bool tls, const std::string& urls) {
+etcd::Tls client_keys_of(const Layout& layout) {
+    return {layout.pki() / "ca.crt", layout.pki() / "client.crt", layout.pki() / "client.key"};
+}
+
+Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tls>& tls,
+                              const std::string& urls) {
     std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
     text +=
         "# Some commands need a single endpoint. Override ETCDCTL_ENDPOINTS; --endpoints would "
@@ -82,12 +89,10 @@ Result<void> write_client_env(const Layout& layout, bool tls, const std::string&
     text += "#   ETCDCTL_ENDPOINTS=" + urls.substr(0, urls.find(',')) +
             " etcdctl snapshot save snapshot.db\n";
     text += std::string(endpoints_begin) + urls + "'\n";
-    if (tls) {
-        text += "export ETCDCTL_CACERT=" + shell_quoted((layout.pki() / "ca.crt").string()) + "\n";
-        text +=
-            "export ETCDCTL_CERT=" + shell_quoted((layout.pki() / "client.crt").string()) + "\n";
-        text += "export ETCDCTL_KEY=" + shell_quoted((layout.pki() / "client.key").string()) + "\n";
-    }
+    if (tls) text += "export ETCDCTL_CACERT=" + shell_quoted(tls->ca) + "\n";
+    if (tls && !tls->cert.empty())
+        text += "export ETCDCTL_CERT=" + shell_quoted(tls->cert) +
+                "\nexport ETCDCTL_KEY=" + shell_quoted(tls->key) + "\n";
     return replace_file(layout.client_env(), text);
 }
 

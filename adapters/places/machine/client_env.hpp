@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "adapters/base/result.hpp"
+#include "adapters/etcd/tls.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/places/machine/setup.hpp"
 
@@ -13,7 +14,11 @@ namespace quorate::machine {
 // Changes nothing for 0 replicas: a paused cluster gets its former addresses back.
 Result<void> write_client_env(const Layout& layout, const Setup& setup, std::uint32_t replicas);
 // `urls`: with commas between them.
-Result<void> write_client_env(const Layout& layout, bool tls, const std::string& urls);
+Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tls>& tls,
+                              const std::string& urls);
+
+// The cluster's own client certificate.
+etcd::Tls client_keys_of(const Layout& layout);
 
 struct Addresses {
     bool tls = true;

@@ -134,6 +134,8 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self, c
     config.generation = before.generation;
     config.etcd = start.etcd.path;
     config.etcd_version = start.etcd.version;
+    config.adopted = QUORATE_TRY(agent::read_owners_etcd(layout));
+    config.extra_arguments = arguments_in_force(start.setup.choices, config.adopted);
     config.backup = backup_spec_of(layout, self, config.etcd);
     config.restore = restore_spec_of(layout, self);
     return config;

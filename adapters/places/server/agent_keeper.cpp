@@ -27,7 +27,9 @@ agent::Choices choices_in(const machine::Layout& layout) {
 // DNS for the other family of addresses, and Go may leave the work to the machine's resolver.
 std::vector<std::string> agent_environment() {
     std::vector<std::string> all = whole_environment();
-    std::erase_if(all, [](const std::string& one) { return one.starts_with("NOTIFY_SOCKET="); });
+    std::erase_if(all, [](const std::string& one) {
+        return one.starts_with("NOTIFY_SOCKET=") || one.starts_with("ETCD_");
+    });
     all.emplace_back("GRPC_DNS_RESOLVER=native");
     if (std::getenv("GODEBUG") == nullptr) all.emplace_back("GODEBUG=netdns=go");
     return all;
@@ -125,6 +127,12 @@ void AgentKeeper::probe() {
         if (status && status->self.ready && status->self.role == agent::Role::voter)
             service = {status->self.member_id, status->view.voters,
                        status->self.leader && status->self.agent->sync_time >= sync_is_slow_from};
+        if (status && service.voters == 0)
+            for (const Finding& finding : status->view.diagnosis.findings) {
+                if (finding.replica != self_) continue;
+                if (service.trouble.empty()) service.trouble = finding.what;
+                service.serves_clients |= finding.serves_clients;
+            }
         return std::function<void()>([this, service] {
             hooks_.probed(service);
             if (service.leads_from_a_slow_disk) tune();

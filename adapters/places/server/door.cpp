@@ -7,6 +7,7 @@
 #include "adapters/api/client.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -46,9 +47,10 @@ Result<std::string> exported_journal(const std::filesystem::path& folder) {
 }
 
 // As the answer to try_ports_path.
-std::string closed_port_of(const std::string& address, const Ports& ports) {
-    const auto closed =
-        first_closed_port(address, {ports.client, ports.peer, ports.door, ports.reports});
+std::string closed_port_of(const std::string& address, const ServerOptions& options) {
+    std::vector<std::uint16_t> ports = ports_of_replica(options);
+    ports.insert(ports.end() - 1, Ports(options.port_base).door);
+    const auto closed = first_closed_port(address, ports);
     return closed ? std::to_string(*closed) : "";
 }
 
@@ -71,7 +73,7 @@ std::string closed_way_to(const std::string& address, const machine::Layout& lay
                with_port(address, static_cast<std::uint16_t>(number_in(port))) +
                "; open that port, or give the right address with --advertise";
     };
-    if (const std::string port = closed_port_of(address, ports); !port.empty())
+    if (const std::string port = closed_port_of(address, options); !port.empty())
         return refusal(options.name, port);
     for (const auto& [replica, other] : other_acceptors(view)) {
         const auto port =
@@ -84,10 +86,11 @@ std::string closed_way_to(const std::string& address, const machine::Layout& lay
 }
 
 // Blocks.
-Result<std::string> answer_command(const machine::Layout& layout, Ordinal self, const Ports& ports,
-                                   const std::string& path, const std::string& body) {
+Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
+                                   const ServerOptions& options, const std::string& path,
+                                   const std::string& body) {
     if (path == ping_path) return std::string();
-    if (path == try_ports_path) return closed_port_of(body, ports);
+    if (path == try_ports_path) return closed_port_of(body, options);
     if (path == client_url_path) return advertised_client_url(layout, self);
     if (path == journal_path) return exported_journal(layout.journal(self));
     if (path == etcd_log_path) {
@@ -124,6 +127,26 @@ Result<void> check_settings_agree(const std::vector<std::string>& given,
                                " in the cluster; leave it out, or change it for all servers "
                                "with quorate set on one of them",
                            "");
+    return {};
+}
+
+// An adopted cluster has addresses for its first members only. A handover gets its replica here,
+// because the applicant knows only the members that are left.
+Result<void> fit_to_adopted_members(const machine::Layout& layout,
+                                    const consensus::ServerView& view, const std::string& name,
+                                    std::optional<consensus::HandOver>& handover) {
+    const std::vector<ReplicaAddress> members = QUORATE_TRY(agent::read_adopted_members(layout));
+    if (members.empty() && handover)
+        return refused("this cluster of Quorate is not an adopted one; check the token", "");
+    if (members.empty()) return {};
+    if (!handover && view.state && server_named(*view.state, name)) return {};
+    const auto member = std::ranges::find(members, name, &ReplicaAddress::name);
+    if (!handover || member == members.end() || handover->name != name)
+        return refused(
+            "an adopted cluster takes only the members that it had at first, by quorate "
+            "adopt apply; for another one, undo the adoption on all machines first",
+            "");
+    handover->replica.value = static_cast<std::uint32_t>(member - members.begin());
     return {};
 }
 
@@ -192,7 +215,7 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
         return respond({403, "the calling server is not listed in this cluster"});
     tasks_.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
-        const auto answer = answer_command(layout_, self_, Ports(options_.port_base), path, body);
+        const auto answer = answer_command(layout_, self_, options_, path, body);
         return std::function<void()>([respond, page = page_of(answer)] { respond(page); });
     });
 }
@@ -235,13 +258,34 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
 
     const consensus::Applicant applicant{request.name, request.id, *address, request.etcd};
     const Span limit = kept->choices.policy.unresponsive_after;
-    tasks_.run([this, reply, limit, applicant, view = replication_.view()] {
-        const std::string refusal = closed_way_to(applicant.address, layout_, options_, view);
-        return std::function<void()>([this, reply, limit, applicant, refusal] {
+    auto handover = request.handover;
+    if (auto fits = fit_to_adopted_members(layout_, replication_.view(), request.name, handover);
+        !fits)
+        return reply({fits.error().what});
+    // A member that is given back needs none of its ports.
+    const bool stays = !handover || handover->claim == VolumeClaim::adopting;
+    tasks_.run([this, reply, limit, applicant, handover, stays, view = replication_.view()] {
+        const std::string refusal =
+            stays ? closed_way_to(applicant.address, layout_, options_, view) : "";
+        return std::function<void()>([this, reply, limit, applicant, handover, refusal] {
             if (!refusal.empty()) return reply({refusal});
+            if (handover) return hand_over(*handover, applicant.address, reply);
             admit(applicant, limit, reply);
         });
     });
+}
+
+void Door::hand_over(const consensus::HandOver& change, const std::string& address,
+                     const Reply& reply) {
+    const auto handed = [this, change, address, reply](const consensus::ChangeReply& ended) {
+        const auto* refusal = std::get_if<Refused>(&ended.outcome);
+        if (const auto state = state_after(ended); !state)
+            return reply(
+                {state.error().what, !refusal || refusal->refusal != Refusal::not_possible});
+        if (change.claim == VolumeClaim::adopting) replication_.address_is(change.replica, address);
+        reply({"", false, replication_.chosen(), replication_.contacts().addresses()});
+    };
+    replication_.submit(change, admission_deadline, handed);
 }
 
 void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,

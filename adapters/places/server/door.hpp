@@ -35,6 +35,8 @@ class Door {
     void answer_stranger(const http::Call& call, const http::Respond& respond);
     void check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
                          const Reply& reply);
+    void hand_over(const consensus::HandOver& change, const std::string& address,
+                   const Reply& reply);
     void admit(const consensus::Applicant& applicant, Span unresponsive_after, const Reply& reply);
 
     Loop& loop_;

@@ -53,8 +53,9 @@ class Lobby {
     Result<void> open(const ServerOptions& options) {
         const Ports ports(options.port_base);
         const std::string address = options.bind.empty() ? any_address() : options.bind;
-        for (const std::uint16_t port : {ports.client, ports.peer, ports.pages, ports.reports})
+        for (const std::uint16_t port : ports_of_replica(options))
             held_.push_back(QUORATE_TRY(hold_port(address, port)));
+        QUORATE_TRY(hold_port(address, ports.pages));
         QUORATE_TRY(hold_port(address, ports.door));
 
         std::error_code none;
@@ -172,10 +173,9 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
                            utc_text(own) + "; set the clocks, or certificates will be refused",
                        knock.named);
     const Ports ports(options.port_base);
-    if (const auto closed =
-            hello.serves
-                ? first_closed_port(knock.door.host, {ports.client, ports.peer, ports.reports})
-                : std::nullopt)
+    if (const auto closed = hello.serves
+                                ? first_closed_port(knock.door.host, ports_of_replica(options))
+                                : std::nullopt)
         return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
                            "; open that port",
                        knock.named);
@@ -188,13 +188,31 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
     return {};
 }
 
-Result<void> write_server(const machine::Layout& layout, LocalServer server,
-                          const consensus::Acceptor& acceptor) {
-    QUORATE_TRY(copy_shared_state(acceptor.accepted->state, nullptr, layout, server.options.etcd));
-    server.addresses[server.self.replica] = own_address(server);
-    QUORATE_TRY(ensure_certificates(layout, server));
-    QUORATE_TRY(write_acceptor(layout, acceptor));
-    return write_local_server(layout, server);
+// A door that knows the token comes first: another machine may be at a remembered address.
+const Knock& best_of(const std::vector<Knock>& knocks) {
+    const auto rank = [](const Knock& knock) {
+        const bool has_cluster = knock.answer && !knock.answer->reply.cluster.empty();
+        return std::tuple(has_cluster, has_cluster && knock.answer->is_proven,
+                          has_cluster && knock.answer->reply.serves);
+    };
+    return *std::ranges::max_element(knocks, {}, rank);
+}
+
+// The reply has a chosen proposal.
+Result<consensus::JoinReply> ask_to_join(const Knock& knock, const Token& token,
+                                         const ServerOptions& options,
+                                         const consensus::JoinRequest& request) {
+    QUORATE_TRY(check_hello(knock, token, options));
+    const auto answered = ask_door<consensus::JoinReply>(knock.door, knock.answer->reply.cas, token,
+                                                         {request}, join_deadline);
+    if (!answered && answered.error().kind == FailureKind::refused)
+        return tl::unexpected(answered.error());
+    // The request may be repeated: the same id gets the same replica.
+    if (!answered) return unavailable(answered.error().what, knock.named);
+    const consensus::JoinReply& reply = answered->reply;
+    if (reply.is_passing) return unavailable(reply.refusal, knock.named);
+    if (!reply.chosen) return refused(reply.refusal, knock.named);
+    return reply;
 }
 
 // The shared settings name no etcd: each server has its own, until an upgrade names one for all.
@@ -319,36 +337,16 @@ class FirstStart {
             knocks.front().named);
     }
 
-    // A door that knows the token comes first: another machine may be at a remembered address.
     Result<StartOutcome> join(const std::vector<Knock>& knocks) {
-        const auto rank = [](const Knock& knock) {
-            const bool has_cluster = knock.answer && !knock.answer->reply.cluster.empty();
-            return std::tuple(has_cluster, has_cluster && knock.answer->is_proven,
-                              has_cluster && knock.answer->reply.serves);
-        };
-        const Knock& knock = *std::ranges::max_element(knocks, {}, rank);
-        const auto answered = lobby_.serve_until(
-            std::async(std::launch::async, [&]() -> Result<Answered<consensus::JoinReply>> {
-                QUORATE_TRY(check_hello(knock, token_, options_));
-                const consensus::JoinRequest request{options_.name, id_,
-                                                     advertised_address(options_), etcd_.version,
-                                                     start_.settings};
-                return ask_door<consensus::JoinReply>(knock.door, knock.answer->reply.cas, token_,
-                                                      {request}, join_deadline);
-            }));
-        if (!answered && answered.error().kind == FailureKind::refused)
-            return tl::unexpected(answered.error());
-        // The request may be repeated: the same id gets the same replica.
-        if (!answered) return unavailable(answered.error().what, knock.named);
-        const consensus::JoinReply& reply = answered->reply;
-        if (reply.is_passing) return unavailable(reply.refusal, knock.named);
-        const auto self = reply.chosen ? server_with_id(reply.chosen->state, id_) : std::nullopt;
-        if (!self) return refused(reply.refusal, knock.named);
-
-        consensus::Acceptor acceptor{{self->replica, {random_number()}}, {}, {}};
-        keep_chosen(acceptor, *reply.chosen);
+        const Knock& knock = best_of(knocks);
+        const consensus::JoinRequest request{options_.name, id_, advertised_address(options_),
+                                             etcd_.version, start_.settings};
+        const consensus::JoinReply reply = QUORATE_TRY(lobby_.serve_until(std::async(
+            std::launch::async, [&] { return ask_to_join(knock, token_, options_, request); })));
+        const auto self = server_with_id(reply.chosen->state, id_);
+        if (!self) return refused("has not listed this server", knock.named);
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-            QUORATE_TRY(write_server(filled, {*self, options_, reply.addresses}, acceptor));
+            QUORATE_TRY(write_joined_server(filled, *self, options_, reply));
             for (const pki::NamedClient& client : clients_)
                 QUORATE_TRY(pki::note_client(filled.pki(), client));
             return {};
@@ -361,22 +359,6 @@ class FirstStart {
         return StartOutcome::joined;
     }
 
-    Result<void> write_first_files(const machine::Layout& filled,
-                                   const machine::Setup& setup) const {
-        const std::string cluster = new_cluster_name();
-        const bool has_token = !token_.text.empty();
-        std::string names;
-        for (const std::string& name : options_.tls_names)
-            names += name + "\n";
-        const auto ca = QUORATE_TRY(pki::make_ca());
-        QUORATE_TRY(pki::write_ca(filled.pki(), ca));
-        QUORATE_TRY(pki::ensure_signing_key(filled.pki() / pki::signing_key_file));
-        QUORATE_TRY(replace_file(filled.name(), cluster));
-        QUORATE_TRY(replace_file(filled.token(), (has_token ? token_ : new_token(cluster)).text));
-        QUORATE_TRY(replace_file(filled.tls_names(), names));
-        return write_setup(filled.setup(), setup);
-    }
-
     Result<StartOutcome> found(const machine::Setup& setup) {
         if (!token_.cluster.empty())
             return refused("the token is of cluster " + token_.cluster +
@@ -384,7 +366,7 @@ class FirstStart {
                                "cluster, leave the token out or choose one of your own",
                            "--cluster-init");
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-            QUORATE_TRY(write_first_files(filled, setup));
+            QUORATE_TRY(write_first_files(filled, options_, token_, setup));
             consensus::Acceptor acceptor = consensus::founding_acceptor(
                 {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
             consensus::SharedState& state = acceptor.accepted->state;
@@ -444,6 +426,50 @@ Result<void> check_writable(std::filesystem::path path) {
 }
 
 }  // namespace
+
+Result<void> write_server(const machine::Layout& layout, LocalServer server,
+                          const consensus::Acceptor& acceptor) {
+    QUORATE_TRY(copy_shared_state(acceptor.accepted->state, nullptr, layout, server.options.etcd));
+    server.addresses[server.self.replica] = own_address(server);
+    QUORATE_TRY(ensure_certificates(layout, server));
+    QUORATE_TRY(write_acceptor(layout, acceptor));
+    return write_local_server(layout, server);
+}
+
+Result<void> write_joined_server(const machine::Layout& layout, const consensus::ServerName& self,
+                                 const ServerOptions& options, const consensus::JoinReply& reply) {
+    consensus::Acceptor acceptor{{self.replica, {random_number()}}, {}, {}};
+    keep_chosen(acceptor, *reply.chosen);
+    return write_server(layout, {self, options, reply.addresses}, acceptor);
+}
+
+Result<void> write_first_files(const machine::Layout& layout, const ServerOptions& options,
+                               const Token& token, const machine::Setup& setup) {
+    const std::string cluster = new_cluster_name();
+    std::string names;
+    for (const std::string& name : options.tls_names)
+        names += name + "\n";
+    const auto ca = QUORATE_TRY(pki::make_ca());
+    QUORATE_TRY(pki::write_ca(layout.pki(), ca));
+    QUORATE_TRY(pki::ensure_signing_key(layout.pki() / pki::signing_key_file));
+    QUORATE_TRY(replace_file(layout.name(), cluster));
+    QUORATE_TRY(
+        replace_file(layout.token(), (token.text.empty() ? new_token(cluster) : token).text));
+    QUORATE_TRY(replace_file(layout.tls_names(), names));
+    return write_setup(layout.setup(), setup);
+}
+
+Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
+                                          const consensus::JoinRequest& request) {
+    std::vector<Knock> knocks;
+    for (const std::string& named : options.doors) {
+        knocks.push_back(knock_at(named, token, options.bind));
+        if (knocks.back().answer && knocks.back().answer->is_proven) break;
+    }
+    if (knocks.empty() || !best_of(knocks).answer)
+        return unavailable("none answers; start their units", "the other servers");
+    return ask_to_join(best_of(knocks), token, options, request);
+}
 
 Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,
                                    const std::function<void(const std::string&)>& print_line) {

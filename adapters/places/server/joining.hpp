@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/machine/layout.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/token.hpp"
 
@@ -29,5 +30,19 @@ enum class StartOutcome { was_a_server, founded, joined };
 // `print_line` gets what the call waits for, once that takes long.
 Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,
                                    const std::function<void(const std::string&)>& print_line);
+
+// The parts of that which an adoption needs as well.
+
+// Asks the first of `options.doors` that knows the token. The reply has a chosen proposal. Blocks.
+Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
+                                          const consensus::JoinRequest& request);
+// The shared files of a new cluster. With an empty token it gets a random one.
+Result<void> write_first_files(const machine::Layout& layout, const ServerOptions& options,
+                               const Token& token, const machine::Setup& setup);
+// The files of a server, and its copies of what the acceptor has accepted.
+Result<void> write_server(const machine::Layout& layout, LocalServer server,
+                          const consensus::Acceptor& acceptor);
+Result<void> write_joined_server(const machine::Layout& layout, const consensus::ServerName& self,
+                                 const ServerOptions& options, const consensus::JoinReply& reply);
 
 }  // namespace quorate::servers

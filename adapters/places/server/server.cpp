@@ -8,6 +8,7 @@
 #include <csignal>
 
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/machine/sockets.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/places/machine/client_env.hpp"
@@ -164,7 +165,7 @@ class Server {
         now.addresses = replication_.contacts().addresses();
         now.stands_alone = replication_.has_met_a_split();
         if (now == local_ && has_followed_) return {};
-        QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
+        if (!local_.options.is_adopted) QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
         QUORATE_TRY(write_local_server(layout_, now));
         QUORATE_TRY(remember_membership(layout_, now));
         local_ = std::move(now);
@@ -175,13 +176,26 @@ class Server {
     // Only the servers whose members vote and stay: a learner refuses the requests of clients.
     Result<void> follow_endpoints() {
         const consensus::ServerView view = replication_.view();
+        if (local_.options.is_adopted) return follow_adopted_endpoints();
         std::string urls;
         for (const Ordinal replica : view.acceptors)
             if (const std::string* address = view.addresses.find(replica);
                 address != nullptr && view.state->desired.includes(replica))
                 urls += (urls.empty() ? "" : ",") + url_of(*address, local_.options.port_base);
         if (urls.empty() || urls == endpoints_) return {};
-        QUORATE_TRY(machine::write_client_env(layout_, true, urls));
+        QUORATE_TRY(machine::write_client_env(layout_, machine::client_keys_of(layout_), urls));
+        endpoints_ = urls;
+        return {};
+    }
+
+    Result<void> follow_adopted_endpoints() {
+        if (!endpoints_.empty()) return {};
+        const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout_));
+        const auto members = QUORATE_TRY(agent::read_adopted_members(layout_));
+        std::string urls;
+        for (const ReplicaAddress& member : members)
+            urls += (urls.empty() ? "" : ",") + member.client_url;
+        if (etcd) QUORATE_TRY(machine::write_client_env(layout_, etcd->keys().client, urls));
         endpoints_ = urls;
         return {};
     }
@@ -212,6 +226,14 @@ class Server {
     void probed(const AgentKeeper::Service& service) {
         serves_ = service.voter != MemberId{};
         replication_.note_voter(service.voter);
+        // A start that has not ended keeps every reload waiting, also the one that would help.
+        if (std::exchange(agent_trouble_, service.trouble) != service.trouble &&
+            !service.trouble.empty()) {
+            notify_systemd((service.serves_clients ? "READY=1\nSTATUS=" : "STATUS=") +
+                           service.trouble.substr(0, service.trouble.find('\n')) +
+                           "; see quorate status");
+            voters_ = 0;
+        }
         if (!serves_ || service.voters == 0 ||
             std::exchange(voters_, service.voters) == service.voters)
             return;
@@ -234,6 +256,7 @@ class Server {
     std::map<std::string, Instant> printed_;  // until when each is not repeated
     std::string endpoints_;                   // in client.env
     std::string trouble_;
+    std::string agent_trouble_;
     std::uint32_t voters_ = 0;  // as last printed
     bool serves_ = false;
     bool is_stopping_ = false;

@@ -23,8 +23,8 @@ enum class ServerEnd {
     removed,  // the directory is marked (directory.hpp), and the agent has ended
 };
 
-// The caller holds the directory's lock, and has called use_as_hosts_file(). To be called on the
-// main thread.
+// The caller holds the directory's lock, and has called use_as_hosts_file(), or for an adopted
+// member prepare_adopted_volume(). To be called on the main thread.
 Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
                              const std::function<void(const std::string&)>& print_line);
 

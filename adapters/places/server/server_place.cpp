@@ -5,6 +5,8 @@
 #include <sstream>
 
 #include "adapters/agent/certificates.hpp"
+#include "adapters/etcd/client.hpp"
+#include "adapters/etcd/url.hpp"
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
 #include "adapters/machine/store.hpp"
@@ -41,6 +43,34 @@ agent::Network network_of(const LocalServer& server) {
     if (const std::string* own = server.addresses.find(server.self.replica))
         network.public_client_url = url_of(*own, ports.client);
     return network;
+}
+
+// The members keep their names and URLs, and each agent is on the host of its member's peer URL.
+Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalServer& server,
+                                   agent::AgentConfig& config) {
+    agent::Network& network = config.network;
+    network.members = QUORATE_TRY(agent::read_adopted_members(layout));
+    if (!config.adopted || config.self.value >= network.members.size())
+        return refused("lacks files of the adoption; restart the unit of etcd", layout.cluster());
+    const agent::EtcdKeys& keys = config.adopted->keys();
+    network.agents.clear();
+    for (const ReplicaAddress& member : network.members) {
+        QUORATE_TRY(
+            etcd::Client::create({member.client_url, member.peer_url}, keys.client, keys.peer));
+        network.agents.push_back(peer::TcpPort{QUORATE_TRY(etcd::parse_url(member.peer_url)).host,
+                                               Ports(server.options.port_base).reports});
+    }
+    network.own_client_url = network.members[config.self.value].client_url;
+    network.own_peer_url = network.members[config.self.value].peer_url;
+    config.paths.etcd_config = layout.etcd_config();
+    // etcd's default was 100,000 before 3.6.
+    if (config.snapshot_count == agent::Choices().snapshot_count)
+        config.snapshot_count = static_cast<std::uint32_t>(
+            std::atol(config.adopted
+                          ->option("snapshot-count",
+                                   config.etcd_version < Version{3, 6, 0} ? "100000" : "10000")
+                          .c_str()));
+    return {};
 }
 
 // The last step of a CA rotation ends the trust in the former CA. Each server must have left it by
@@ -89,6 +119,7 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
             return change_shared_files(layout, change);
         }));
     config.network = network_of(server);
+    if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {
         const auto view = ask_view(layout);
         return view && std::ranges::count(view->answering, replica) == 0;

@@ -38,9 +38,10 @@ constexpr std::pair<const char*, std::string pki::Ca::*> ca_parts[] = {
 constexpr const char* ca_revision = "ca:revision";
 
 std::vector<fs::path> fixed_paths() {
-    return {relative.setup(),     relative.name(),
-            relative.token(),     relative.pki() / pki::signing_key_file,
-            relative.tls_names(), backup_settings_file(relative)};
+    return {relative.setup(),          relative.name(),
+            relative.token(),          relative.pki() / pki::signing_key_file,
+            relative.tls_names(),      backup_settings_file(relative),
+            relative.adopted_members()};
 }
 
 fs::path generations_path() { return relative.cluster() / "generations"; }

@@ -162,8 +162,7 @@ class UnaskedReplica : public testing::Test {
     Settings settings_ = two();
     Loop loop_;
     Tasks tasks_{loop_, 1};
-    Members members_{
-        settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, std::nullopt, std::nullopt};
+    Members members_{settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, {}};
 
   protected:
     Names names_{loop_,

@@ -70,8 +70,7 @@ class OutboxChecks : public testing::Test {
     machine::FileStore store_{layout_, Ordinal{0}};
     Loop loop_;
     Tasks tasks_{loop_, 1};
-    Members members_{
-        settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, std::nullopt, std::nullopt};
+    Members members_{settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, {}};
     Prober prober_{loop_, tasks_, members_, settings_, [](const Observation&) {}};
     Outbox outbox_{
         loop_,

@@ -16,7 +16,7 @@ TEST(Prober, WhatAnEtcdSaidBeforeItEndedIsNoWordOfTheNextOne) {
     settings.addresses = {{cluster.at(0).name(), own.peer_url, own.client_url}};
     Loop loop;
     Tasks tasks(loop, 1);
-    Members members(settings, own, std::nullopt, std::nullopt);
+    Members members(settings, own, {});
     Prober prober(loop, tasks, members, settings, [](const Observation&) {});
     const auto serves = [&] {
         const auto own_status = prober.latest().find(0);
@@ -41,7 +41,7 @@ TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
     settings.policy.probe_period = hours(1);
     Loop loop;
     Tasks tasks(loop, 1);
-    Members members(settings, own, std::nullopt, std::nullopt);
+    Members members(settings, own, {});
     Prober prober(loop, tasks, members, settings, [](const Observation&) {});
     const auto sees_a_write = [&](const auto& after_write) {
         const Revision written =

@@ -63,13 +63,6 @@ Result<checkup::Checkup> check_subject(const CheckArguments& arguments) {
     return checkup::judge(etcd);
 }
 
-nlohmann::json findings_json(const std::vector<checkup::Finding>& findings) {
-    nlohmann::json list = nlohmann::json::array();
-    for (const auto& [check, evidence, next_step] : findings)
-        list.push_back({{"check", check}, {"evidence", evidence}, {"next_step", next_step}});
-    return list;
-}
-
 Exit print_checkup(const CheckArguments& arguments, const checkup::Checkup& result) {
     if (!printed(arguments.format, {{"findings", findings_json(result.findings)},
                                     {"unchecked", findings_json(result.unchecked)}})) {
@@ -114,6 +107,13 @@ Verb add_check_verb(const Verb& program, const std::shared_ptr<CheckArguments>& 
 }
 
 }  // namespace
+
+nlohmann::json findings_json(const std::vector<checkup::Finding>& findings) {
+    nlohmann::json list = nlohmann::json::array();
+    for (const auto& [check, evidence, next_step] : findings)
+        list.push_back({{"check", check}, {"evidence", evidence}, {"next_step", next_step}});
+    return list;
+}
 
 void add_check(const Verb& program, NewLocator new_locator) {
     add_check_verb(program, std::make_shared<CheckArguments>(new_locator));

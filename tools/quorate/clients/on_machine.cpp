@@ -57,6 +57,11 @@ class ClientDirectories final : public Clients {
 
 Result<std::unique_ptr<Clients>> MachineRemote::clients(const std::string&) {
     QUORATE_TRY(check_owner());
+    if (present(layout().adopted_members()))
+        return refused(
+            "is an adopted cluster, whose certificates and users stay its owner's; "
+            "manage them as before",
+            name());
     if (!QUORATE_TRY(machine::kept_setup(layout())).tls)
         return refused("runs without TLS, so neither clients nor agents have certificates", name());
     return std::make_unique<ClientDirectories>(*this);

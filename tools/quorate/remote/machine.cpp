@@ -104,7 +104,9 @@ std::optional<std::filesystem::path> MachineRemote::own_folder() const { return 
 Result<ClusterStatus> MachineRemote::status() { return cluster_status(layout()); }
 
 Result<ServingMember> MachineRemote::member(MemberChoice choice) {
-    return ready_member(*this, choice, layout().pki(), cluster_name(layout()));
+    const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout()));
+    return ready_member(*this, choice, layout().pki(), cluster_name(layout()),
+                        adopted ? std::optional(adopted->keys()) : std::nullopt);
 }
 
 std::unique_ptr<Certificates> MachineRemote::certificates() const {

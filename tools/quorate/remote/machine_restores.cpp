@@ -38,7 +38,7 @@ class MachineRestores final : public Restores {
     fs::path spool() const override { return layout_.spool(); }
 
     Result<void> check_size(const fs::path& snapshot) const override {
-        const Bytes quota = agent::quota_in_force(agent::extra_arguments_of(setup_.choices));
+        const Bytes quota = QUORATE_TRY(source_for(layout_, {})).quota;
         Ordinal first{0};
         while (!remote_.is_here(first))
             ++first.value;

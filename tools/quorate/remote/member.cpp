@@ -39,7 +39,8 @@ BackupOwner former_owner(const machine::Layout& layout) {
 }
 
 Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs::path& keys,
-                                   const std::optional<std::string>& cluster) {
+                                   const std::optional<std::string>& cluster,
+                                   const std::optional<agent::EtcdKeys>& adopted) {
     const ClusterStatus status = QUORATE_TRY(status_after_stall(target));
     const auto answers = [](const MemberReport& member) { return member.agent.has_value(); };
     if (status.desired != 0U && std::ranges::none_of(status.members, answers))
@@ -57,7 +58,8 @@ Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs
     std::optional<etcd::Tls> tls;
     if (url.starts_with("https://"))
         tls = etcd::Tls{keys / "ca.crt", keys / "client.crt", keys / "client.key"};
-    auto client = etcd::Client::create({url, ""}, tls);
+    if (adopted) tls = adopted->client;
+    auto client = etcd::Client::create({url, "", "", adopted ? adopted->login : std::nullopt}, tls);
     if (!client) return tl::unexpected(client.error());
     const ClusterId timeline = (*client)->status(stall_max).cluster_id;
     return ServingMember{{*status.lineage, *status.epoch, found->name, found->etcd_version,

@@ -1,9 +1,14 @@
 #include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/adopt/unit.hpp"
 
 #include <algorithm>
 
 #include "adapters/base/scratch.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/config/owners_etcd.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/places/server/shared_files.hpp"
+#include "core/rules/checkup/checkup.hpp"
 #include "tools/quorate/remote/logs.hpp"
 
 namespace quorate::cli {
@@ -108,8 +113,9 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
         "no majority of the servers answers; missing: " +
             servers::names_of_servers(*view.state, view.missing),
         "keeps all data; no etcd is started, and no member is replaced",
-        {"bring them back. After a change of addresses, give the new address of one server to the "
-         "others with --server. Only if they are lost for good",
+        {"bring them back, and let no firewall close Quorate's ports. After a change of addresses, "
+         "give the new address of one server to the others with --server. Only if they are lost "
+         "for good",
          agent::verb_action(
              {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
 }
@@ -130,6 +136,36 @@ std::optional<Finding> problem_of_own_network(const consensus::ServerView& view,
                    "this server cannot reach server " + member->name + ", which serves",
                    "keeps calling it",
                    {"repair the network between the two"}};
+}
+
+// Quorate never writes the files of an owner. Each machine reports its own.
+void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
+                                  ClusterStatus& status) {
+    const auto adopted = agent::read_owners_etcd(layout).value_or(std::nullopt);
+    if (!adopted) return;
+    if (const auto unit = EtcdUnit::find(adopted->start().unit);
+        unit && present(unit->drop_in()) && !unit->drop_in_has_the_units_command().value_or(true))
+        status.problems.insert(
+            status.problems.begin(),
+            {Topic::replica,
+             self,
+             {},
+             "the ExecStart of " + unit->name() + " differs from its copy in " +
+                 unit->drop_in().string(),
+             "starts etcd as the copy says; quorate adopt undo goes back to the unit's",
+             {"make the two equal, run systemctl daemon-reload, and restart the unit"}});
+    std::vector<checkup::Certificate> certificates;
+    for (const std::filesystem::path& file : adopted->certificate_files())
+        if (const auto validity = pki::validity_of(file))
+            certificates.push_back({file, validity->end - clock::wall()});
+    for (const checkup::Finding& one : checkup::judge(certificates))
+        status.problems.insert(status.problems.begin(),
+                               {Topic::replica,
+                                self,
+                                {},
+                                one.evidence,
+                                "never writes the certificates of an adopted etcd",
+                                {"renew it as before"}});
 }
 
 }  // namespace
@@ -217,6 +253,7 @@ Result<ClusterStatus> ServerRemote::status() {
     ClusterStatus status = cluster_status(layout(), known, answers);
     // Only etcd and the agents can resolve the names of the member list.
     for (MemberReport& member : status.members) {
+        if (local_.options.is_adopted) break;
         if (const auto* server = state.servers.find(member.ordinal)) member.name = server->name;
         const std::string* address = view->addresses.find(member.ordinal);
         member.client_url =
@@ -224,7 +261,10 @@ Result<ClusterStatus> ServerRemote::status() {
     }
     for (Finding& one : status.problems)
         name_silent_server(one, *view);
-    add_former_addresses(status);
+    if (local_.options.is_adopted)
+        add_problems_of_owners_files(layout(), local_.self.replica, status);
+    else
+        add_former_addresses(status);
     auto problem = problem_of_own_network(*view, status);
     if (!problem) problem = problem_of_servers(*view);
     if (problem) {

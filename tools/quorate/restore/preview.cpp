@@ -78,6 +78,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     if (!users) return tl::unexpected(fail(Exit::snapshot, users.error()));
     AuthFacts auth = revisions::auth_facts(*users);
     auth.tls = source.tls;
+    auth.is_adopted = source.is_adopted;
     preview.auth = auth_step(auth);
     const auto add_losses = [&] {
         for (const Loss& loss : losses_of(auth))

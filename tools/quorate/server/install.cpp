@@ -1,15 +1,12 @@
 #include "tools/quorate/server/install.hpp"
 
 #include <pwd.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <iostream>
 
-#include "adapters/base/spawn.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
@@ -18,12 +15,12 @@
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/server/roster.hpp"
+#include "tools/quorate/server/service.hpp"
 
 namespace quorate::cli {
 namespace {
 
 constexpr const char* service_user = "quorate";
-constexpr const char* service_config_dir = "/etc/quorate";
 constexpr const char* unit_file = "/etc/systemd/system/quorate.service";
 
 constexpr const char* unit_template =
@@ -91,32 +88,8 @@ UMask=0077
 WantedBy=multi-user.target
 )";
 
-// It prints its own errors.
-Result<void> run_tool(std::vector<std::string> command) {
-    std::string line;
-    for (const std::string& word : command)
-        line += (line.empty() ? "" : " ") + word;
-    const auto pid = spawn({.command = std::move(command)});
-    if (!pid) return refused(pid.error().message(), line);
-    int status = 0;
-    if (::waitpid(*pid, &status, 0) < 0 || status != 0)
-        return refused("has failed; correct that, and repeat the command", line);
-    return {};
-}
-
-Result<void> check_service_can_use(const std::filesystem::path& path) {
-    if (path.native().find_first_of(" \t\n\"'\\$%:;") != std::string::npos)
-        return refused("a unit of systemd cannot name this path; use one without spaces or symbols",
-                       path);
-    for (const char* hidden : {"/home/", "/root/", "/tmp/", "/var/tmp/"})
-        if (path.native().starts_with(hidden))
-            return refused(std::string("the service cannot see ") + hidden +
-                               "; use a place in /usr/local, /opt, /srv or /var/lib",
-                           path);
-    return {};
-}
-
 Result<void> check_installation(const ServerArguments& arguments, const machine::Layout& layout) {
+    QUORATE_TRY(must_not_be_adopted(layout));
     if (::geteuid() != 0)
         return refused("needs root; run it with sudo, or run quorate server in the foreground",
                        "server install");
@@ -136,25 +109,6 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
     return check_service_can_use(layout.root());
 }
 
-// Only what root has made. No link is followed.
-Result<void> hand_over(const std::filesystem::path& folder, const passwd& user) {
-    std::vector<std::filesystem::path> paths{folder};
-    std::error_code error;
-    for (std::filesystem::recursive_directory_iterator entry(folder, error), end;
-         !error && entry != end; entry.increment(error))
-        paths.push_back(entry->path());
-    for (const std::filesystem::path& path : paths)
-        if (struct stat found{}; ::lstat(path.c_str(), &found) == 0 && found.st_uid == 0 &&
-                                 ::lchown(path.c_str(), user.pw_uid, user.pw_gid) != 0)
-            return failed("change the owner", errno, path);
-    return {};
-}
-
-Result<void> open_to_all(const std::filesystem::path& path, mode_t mode) {
-    if (::chmod(path.c_str(), mode) == 0) return {};
-    return failed("change the permissions", errno, path);
-}
-
 Result<void> start_service(const machine::Layout& layout) {
     if (::getpwnam(service_user) == nullptr)
         QUORATE_TRY(
@@ -162,16 +116,8 @@ Result<void> start_service(const machine::Layout& layout) {
                       "/nonexistent", "--shell", "/usr/sbin/nologin", service_user}));
     const passwd* user = ::getpwnam(service_user);
     if (user == nullptr) return refused("there is no such user", service_user);
-    if (!present(service_config_dir)) QUORATE_TRY(make_directory(service_config_dir));
-    if (!present(installed_dir_link) && ::symlink(layout.root().c_str(), installed_dir_link) != 0)
-        return failed("create a symlink", errno, installed_dir_link);
-    QUORATE_TRY(open_to_all(service_config_dir, 0755));  // every user's commands read the link
-    QUORATE_TRY(hand_over(service_config_dir, *user));
-    QUORATE_TRY(hand_over(std::filesystem::canonical(layout.root()), *user));
-
-    QUORATE_TRY(replace_file(unit_file, unit_text(installed_program(), layout.root())));
-    QUORATE_TRY(open_to_all(unit_file, 0644));
-    QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
+    QUORATE_TRY(give_to_service(layout, {user->pw_uid, user->pw_gid}));
+    QUORATE_TRY(write_unit_file(unit_file, unit_text(installed_program(), layout.root())));
     QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
     // A server that waits for the others is still starting for systemd, which would reload it only
     // after that.
@@ -217,11 +163,7 @@ Result<void> remove_service() {
         QUORATE_TRY(remove_tree(unit_file));
         QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
     }
-    QUORATE_TRY(servers::forget_membership(service_config_dir));
-    std::error_code not_empty;
-    std::filesystem::remove(installed_dir_link, not_empty);
-    std::filesystem::remove(service_config_dir, not_empty);
-    return {};
+    return forget_service();
 }
 
 }  // namespace
@@ -229,7 +171,7 @@ Result<void> remove_service() {
 std::string service_dir() {
     std::error_code none;
     const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
-    return installed.empty() ? "/var/lib/quorate" : installed;
+    return installed.empty() ? default_service_dir : installed;
 }
 
 std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir) {
@@ -259,6 +201,7 @@ Exit install_server(ServerArguments arguments) {
 }
 
 Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
+    if (auto own = must_not_be_adopted(layout); !own) return fail(Exit::usage, own.error());
     const bool has_unit = is_installed(layout);
     if (has_unit && ::geteuid() != 0)
         return fail(Exit::usage, "server uninstall: needs root; run it with sudo");

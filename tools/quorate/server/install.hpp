@@ -8,6 +8,8 @@
 
 namespace quorate::cli {
 
+inline constexpr const char* default_service_dir = "/var/lib/quorate";
+
 // That of the installed server, or else /var/lib/quorate.
 std::string service_dir();
 

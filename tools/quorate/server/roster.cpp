@@ -56,11 +56,12 @@ Exit await_set_aside(const machine::Layout& layout, Span timeout) {
                     "quorate status on another server");
     if (auto moved = servers::set_stopped_server_aside(layout); !moved)
         return fail(Exit::failed, moved.error());
-    std::cout << "this server has left its cluster; its data is in "
-              << (layout.root() / "set-aside").string()
-              << "\nThat includes the token and the key of the CA; delete it before you give the "
-                 "machine away"
-              << std::endl;
+    std::cout
+        << "this server has left its cluster; its data is in "
+        << (layout.root() / "set-aside").string()
+        << "\nThat includes the token and the key of Quorate's CA; delete it before you give the "
+           "machine away"
+        << std::endl;
     return Exit::ok;
 }
 
@@ -124,9 +125,11 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
                                          "on. See " +
                                          target.command("status"));
     std::cout << "server " << name
-              << " is removed, and sets its data aside when it learns of that: "
+              << (present(layout.adopted_members())
+                      ? " is removed. To add a member, run quorate adopt undo on all first: "
+                      : " is removed, and sets its data aside when it learns of that: ")
               << servers::tolerance_of(after->desired.size())
-              << "\nIt knew the token and the key of the CA. If others may have it now, run "
+              << "\nIt knew the token and the key of Quorate's CA. If others may have it now, run "
               << target.command("token rotate") << " and "
               << target.command("certificates rotate", " --authority") << std::endl;
     return Exit::ok;

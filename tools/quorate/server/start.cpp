@@ -11,6 +11,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/revisions/import/kine.hpp"
@@ -19,6 +20,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/server/service.hpp"
 #include "tools/quorate/up/supervise.hpp"
 
 namespace quorate::cli {
@@ -142,6 +144,7 @@ Exit run_again(const ServerArguments& arguments, const std::filesystem::path& pr
         words.insert(words.end(), {"--hosts-file", arguments.hosts_file});
     if (!arguments.options.config_dir.empty())
         words.insert(words.end(), {"--config-dir", arguments.options.config_dir});
+    if (arguments.adopted) words = arguments.own_words;
     std::vector<char*> pointers;
     for (std::string& word : words)
         pointers.push_back(word.data());
@@ -159,7 +162,9 @@ Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::
         lock = machine::FileLock::attempt(layout.up_lock());
     if (!lock) return fail(Exit::usage, lock.error());
     note_pid(*lock);
-    if (auto used = servers::use_as_hosts_file(hosts_file); !used)
+    if (auto used = arguments.adopted ? servers::prepare_adopted_volume(layout, *arguments.adopted)
+                                      : servers::use_as_hosts_file(hosts_file);
+        !used)
         return fail(Exit::failed, used.error());
 
     const auto end = servers::run_server(layout, hosts_file, print_now);
@@ -171,8 +176,21 @@ Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::
     if (*end == servers::ServerEnd::stopped) return Exit::ok;
     const auto folder = servers::set_server_aside(layout, *lock);
     if (!folder) return fail(Exit::failed, folder.error());
-    print_now("this server was removed from its cluster; its data is in " + folder->string());
+    print_now("this server was removed from its cluster; its data is in " +
+              (arguments.adopted ? arguments.adopted->data_directory() : *folder).string());
     return Exit::ok;
+}
+
+Result<void> check_start(const machine::Layout& layout, const std::filesystem::path& hosts_file) {
+    QUORATE_TRY(must_not_be_adopted(layout));
+    return servers::check_hosts_file_can_be_used(hosts_file);
+}
+
+// A server that has lost its directory remembers outside of it how to join again.
+Result<void> check_is_adopted(const machine::Layout& layout) {
+    const auto former = QUORATE_TRY(servers::read_membership(service_config_dir));
+    if (present(layout.adopted_members()) || (former && former->options.is_adopted)) return {};
+    return refused("belongs to no adopted cluster; run quorate adopt undo --force", layout.root());
 }
 
 }  // namespace
@@ -243,7 +261,9 @@ Exit serve(const ServerArguments& arguments) {
     const std::filesystem::path hosts_file = arguments.hosts_file.empty()
                                                  ? servers::own_hosts_file(layout)
                                                  : home_at(arguments.hosts_file).root();
-    if (auto usable = servers::check_hosts_file_can_be_used(hosts_file); !usable)
+    if (auto usable =
+            arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file);
+        !usable)
         return fail(Exit::usage, usable.error());
 
     const auto outcome = start_server(arguments);
@@ -260,11 +280,20 @@ Exit serve(const ServerArguments& arguments) {
     return run_until_stopped(arguments, hosts_file);
 }
 
+Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for) {
+    return servers::short_lived_token(QUORATE_TRY(read_password(layout.token())),
+                                      cluster_name(layout), clock::wall() + valid_for);
+}
+
 Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
     const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
-    const servers::Token token =
-        servers::short_lived_token(QUORATE_TRY(read_password(layout.token())), cluster_name(layout),
-                                   clock::wall() + valid_for);
+    const servers::Token token = QUORATE_TRY(join_token_of(layout, valid_for));
+    if (server.options.is_adopted) {
+        std::cout
+            << "To adopt another member, add this to quorate adopt apply on its machine before "
+            << utc_text(token.ends) << ":\n  --join-token " << token.text << std::endl;
+        return {};
+    }
     std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
               << " --server "

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/places/server/joining.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/home.hpp"
@@ -27,6 +28,9 @@ struct ServerArguments {
     MomentArguments moment;
     std::string timeout = "5m";
     std::string hosts_file;
+    // Only for `quorate adopt run`.
+    std::optional<agent::OwnersEtcd> adopted;
+    std::vector<std::string> own_words;  // its command line, to run again
 };
 
 void add_start_options(const Verb& verb, ServerArguments& arguments);
@@ -37,6 +41,7 @@ tl::expected<servers::StartOutcome, Exit> start_server(const ServerArguments& ar
 // `quorate server`. Returns when the server is stopped or removed.
 Exit serve(const ServerArguments& arguments);
 
+Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for);
 // Prints the command with which another machine joins through this server until the token expires.
 Result<void> print_invitation(const machine::Layout& layout, Span valid_for);
 

@@ -121,6 +121,11 @@ class Upgrade {
                       << request_for(etcd, path.goes_back).title << " (" << etcd.path.string()
                       << ")" << std::endl;
         }
+        if (present(target_.layout().adopted_members()))
+            std::cout
+                << "after a newer minor release, quorate adopt undo works only where the unit's "
+                   "own etcd is of that release too"
+                << std::endl;
     }
 
     Exit follow(UpgradePath path) {

@@ -42,6 +42,7 @@ void add_version(const Verb& program);
 // These need the directory of a cluster.
 void add_up(const Verb& program);
 void add_server(const Verb& program);
+void add_adopt(const Verb& program);
 void add_token(const Verb& program);
 void add_down(const Verb& program);
 void add_scale(const Verb& program);

@@ -1,0 +1,336 @@
+#include "adapters/config/owners_etcd.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <nlohmann/json.hpp>
+#include <sstream>
+
+#include "adapters/base/password_file.hpp"
+#include "adapters/config/yaml_reader.hpp"
+#include "adapters/etcd/url.hpp"
+#include "adapters/json/text.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ReplicaAddress, name, peer_url, client_url)
+}  // namespace quorate
+
+namespace quorate::agent {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnersAccess, cacert, cert, key, user, password_file)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnersStart, unit, command, environment, directory, access)
+
+namespace {
+
+constexpr std::string_view variable_prefix = "ETCD_";
+// Go trusts the system's CAs where etcd is given none. Debian has them in the first file.
+constexpr const char* system_ca_files[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                           "/etc/pki/tls/certs/ca-bundle.crt"};
+// They say how a member finds a new cluster, and etcd refuses them beside --initial-cluster.
+constexpr std::string_view discovery_prefix = "discovery";
+// systemd.exec(5): they concern the process that systemd has started, which is not etcd any more.
+constexpr std::string_view systemd_variables[] = {"NOTIFY_SOCKET=", "WATCHDOG_",
+                                                  "JOURNAL_STREAM=", "SYSTEMD_EXEC_PID="};
+
+struct RefusedOption {
+    const char* name;
+    const char* why;
+};
+constexpr RefusedOption refused_switches[] = {
+    {"force-new-cluster", "would found a new cluster at each start; remove it"},
+    {"unsafe-no-fsync", "loses acknowledged writes in a crash; remove it"},
+    {"auto-tls", "leaves the agents no CA to verify etcd with; give etcd certificates of a CA"},
+    {"peer-auto-tls",
+     "leaves the agents no CA to verify etcd with; give etcd certificates of a CA"},
+};
+
+struct Flag {
+    std::string name;
+    std::string value;
+    std::vector<std::string> words;
+};
+
+// etcd takes no other arguments, so a word that is no flag is the value of the one before.
+std::vector<Flag> flags_in(const std::vector<std::string>& arguments) {
+    const auto is_flag = [](const std::string& word) {
+        return word.size() > 1 && word[0] == '-' && std::isdigit(word[1]) == 0;
+    };
+    std::vector<Flag> flags;
+    for (const std::string& word : arguments) {
+        if (!is_flag(word) && !flags.empty()) {
+            flags.back().value = word;
+            flags.back().words.push_back(word);
+            continue;
+        }
+        const std::size_t begin = std::min(word.find_first_not_of('-'), word.size());
+        const std::size_t equals = word.find('=');
+        flags.push_back({word.substr(begin, equals - begin),
+                         equals == std::string::npos ? "true" : word.substr(equals + 1),
+                         {word}});
+    }
+    return flags;
+}
+
+// "data-dir" for ETCD_DATA_DIR=...; empty: etcd does not read this variable as an option.
+std::string option_of_variable(const std::string& variable) {
+    if (!variable.starts_with(variable_prefix)) return {};
+    std::string name = variable.substr(0, variable.find('=')).substr(variable_prefix.size());
+    for (char& letter : name)
+        letter = letter == '_' ? '-' : static_cast<char>(std::tolower(letter));
+    return name;
+}
+
+std::vector<std::string> items_of(const std::string& list) {
+    std::vector<std::string> items;
+    std::istringstream in(list);
+    for (std::string item; std::getline(in, item, ',');)
+        items.push_back(item);
+    return items;
+}
+
+// The file has the names of the flags, apart from two sections for TLS (etcd's embed/config.go).
+void add_options_of_file(const YAML::Node& map, const std::string& prefix, EtcdOptions& options) {
+    for (const auto& entry : map) {
+        const std::string name = entry.first.Scalar();
+        if (entry.second.IsMap() && name.ends_with("-transport-security"))
+            add_options_of_file(entry.second, name.starts_with("peer-") ? "peer-" : "", options);
+        std::string value = entry.second.IsScalar() ? entry.second.Scalar() : "";
+        if (entry.second.IsSequence())
+            for (const YAML::Node& item : entry.second)
+                value += (value.empty() ? "" : ",") + item.Scalar();
+        if (!value.empty()) options[prefix + name] = value;
+    }
+}
+
+// The library would drop the quotes of "1", and etcd would then get a number.
+void emit_with_quotes(const YAML::Node& node, YAML::Emitter& out) {
+    if (node.IsMap()) {
+        out << YAML::BeginMap;
+        for (const auto& entry : node)
+            emit_with_quotes(entry.second, out << YAML::Key << entry.first.Scalar() << YAML::Value);
+        out << YAML::EndMap;
+    } else if (node.IsSequence()) {
+        out << YAML::BeginSeq;
+        for (const YAML::Node& item : node)
+            emit_with_quotes(item, out);
+        out << YAML::EndSeq;
+    } else if (node.Tag() == "!") {
+        out << YAML::DoubleQuoted << node.Scalar();
+    } else {
+        out << node;
+    }
+}
+
+std::string changed_file(YAML::Node file, const EtcdOptions& options, const EtcdOptions& changes) {
+    for (const auto& [name, value] : options)
+        if (name.starts_with(discovery_prefix)) file.remove(name);
+    for (const auto& [name, value] : changes) {
+        YAML::Node node = name == "log-outputs" ? YAML::Node(items_of(value)) : YAML::Node(value);
+        if (name == "name" || name.starts_with("initial-")) node.SetTag("!");
+        file.remove(name);
+        file[name] = node;
+    }
+    YAML::Emitter out;
+    emit_with_quotes(file, out);
+    return std::string(out.c_str()) + "\n";
+}
+
+// The agent reads why etcd has ended from its standard error. Files of the owner stay.
+std::string with_standard_error(const std::string& outputs) {
+    std::string kept;
+    for (const std::string& output : items_of(outputs))
+        if (output != "default" && output != "stdout" && output != "stderr") kept += output + ",";
+    return kept + "stderr";
+}
+
+std::filesystem::path or_system_cas(const std::filesystem::path& named) {
+    if (!named.empty()) return named;
+    const auto* found =
+        std::ranges::find_if(system_ca_files, [](auto one) { return present(one); });
+    return found == std::end(system_ca_files) ? system_ca_files[0] : *found;
+}
+
+template <class Value>
+Result<std::optional<Value>> read_as_json(const std::filesystem::path& file) {
+    const auto text = QUORATE_TRY(read_file(file));
+    if (!text) return std::nullopt;
+    try {
+        return json_in(*text).template get<Value>();
+    } catch (const nlohmann::json::exception& error) {
+        return refused(std::string("is damaged (") + error.what() +
+                           "); remove it, and restart the unit of etcd",
+                       file);
+    }
+}
+
+}  // namespace
+
+EtcdOptions options_in(const std::vector<std::string>& arguments) {
+    EtcdOptions options;
+    for (const Flag& flag : flags_in(arguments))
+        options[flag.name] = flag.value;
+    return options;
+}
+
+Result<OwnersEtcd> OwnersEtcd::of(OwnersStart start) {
+    if (start.command.empty()) return refused("names no etcd to run", start.unit);
+    OwnersEtcd etcd;
+    etcd.start_ = std::move(start);
+    const std::vector<std::string>& command = etcd.start_.command;
+    etcd.options_ = options_in({command.begin() + 1, command.end()});
+    for (const std::string& variable : etcd.start_.environment) {
+        const std::string name = option_of_variable(variable);
+        const std::string value = variable.substr(variable.find('=') + 1);
+        if (!name.empty() && !value.empty()) etcd.options_.emplace(name, value);
+    }
+    etcd.config_file_ = etcd.path_of("config-file");
+    if (!etcd.config_file_.empty()) {
+        const auto text = QUORATE_TRY(read_file(etcd.config_file_));
+        if (!text) return refused("is missing; etcd could not start again", etcd.config_file_);
+        const YAML::Node file = QUORATE_TRY(load_yaml(*text, etcd.config_file_.native()));
+        if (!file.IsMap()) return refused("holds no options of etcd", etcd.config_file_);
+        etcd.config_text_ = *text;
+        etcd.options_.clear();
+        add_options_of_file(file, "", etcd.options_);
+    }
+    QUORATE_TRY(etcd.find_keys());
+    return etcd;
+}
+
+// etcd asks clients for a certificate exactly if it has a CA for them. Its own then serves, as it
+// does for etcd's HTTP gateway.
+Result<void> OwnersEtcd::find_keys() {
+    const auto first_of = [](const std::filesystem::path& one, const std::filesystem::path& other) {
+        return one.empty() ? other : one;
+    };
+    const auto own_keys = [&](const std::string& prefix) {
+        return etcd::Tls{
+            or_system_cas(path_of(prefix + "trusted-ca-file")),
+            first_of(path_of(prefix + "client-cert-file"), path_of(prefix + "cert-file")),
+            first_of(path_of(prefix + "client-key-file"), path_of(prefix + "key-file"))};
+    };
+    const OwnersAccess& access = start_.access;
+    if (!option("peer-cert-file").empty()) keys_.peer = own_keys("peer-");
+    if (client_url().starts_with("https://")) {
+        etcd::Tls& tls = keys_.client.emplace(own_keys(""));
+        if (option("trusted-ca-file").empty())
+            tls = {or_system_cas(path_of("peer-trusted-ca-file")), {}, {}};
+        tls.ca = first_of(access.cacert, tls.ca);
+        if (!access.cert.empty()) tls = {tls.ca, access.cert, access.key};
+    }
+    if (!access.user.empty())
+        keys_.login = etcd::Login{access.user, QUORATE_TRY(read_password(access.password_file))};
+    return {};
+}
+
+std::string OwnersEtcd::option(const std::string& name, const std::string& otherwise) const {
+    const auto found = options_.find(name);
+    return found == options_.end() || found->second.empty() ? otherwise : found->second;
+}
+
+// The words for false of Go's flags and of YAML 1.1.
+bool OwnersEtcd::is_on(const std::string& name) const {
+    const std::string value = option(name, "false");
+    return value.find_first_of("fFnN0") != 0 && value != "off";
+}
+
+std::filesystem::path OwnersEtcd::path_of(const std::string& name) const {
+    const std::string value = option(name);
+    return value.empty() ? std::filesystem::path() : start_.directory / value;
+}
+
+std::filesystem::path OwnersEtcd::data_directory() const {
+    return start_.directory / option("data-dir", option("name", "default") + ".etcd");
+}
+
+std::string OwnersEtcd::client_url() const {
+    return etcd::url_for_others(items_of(option("advertise-client-urls", "http://localhost:2379")));
+}
+
+std::set<std::filesystem::path> OwnersEtcd::certificate_files() const {
+    std::set<std::filesystem::path> files{start_.access.cacert, start_.access.cert};
+    for (const std::string prefix : {"", "peer-"})
+        for (const char* name : {"cert-file", "client-cert-file", "trusted-ca-file"})
+            files.insert(path_of(prefix + name));
+    files.erase("");
+    return files;
+}
+
+std::vector<std::string> OwnersEtcd::storage_arguments() const {
+    std::vector<std::string> arguments;
+    for (const std::string name : {"quota-backend-bytes", "auto-compaction-retention"})
+        if (!option(name).empty()) arguments.push_back("--" + name + "=" + option(name));
+    return arguments;
+}
+
+Result<void> OwnersEtcd::check_options() const {
+    const std::string where = config_file_.empty() ? start_.unit : config_file_.string();
+    for (const auto& [name, why] : refused_switches)
+        if (is_on(name)) return refused(std::string(name) + " " + why, where);
+    if (!option("wal-dir").empty())
+        return refused(
+            "wal-dir puts the log apart from the data, where the agents cannot examine "
+            "or replace it; stop the member, move that directory to " +
+                (data_directory() / "member" / "wal").string() + ", and remove the option",
+            where);
+    return {};
+}
+
+Result<OwnersEtcd::Launch> OwnersEtcd::launch(EtcdOptions changes,
+                                              const std::filesystem::path& config_copy) const {
+    if (changes.contains("log-outputs") || !option("log-outputs").empty())
+        changes["log-outputs"] = with_standard_error(option("log-outputs"));
+    std::erase_if(changes, [&](const auto& one) { return option(one.first) == one.second; });
+    // etcd ends at once when a variable and a flag name the same option.
+    const auto stays = [&](const std::string& name) {
+        return !changes.contains(name) && !name.starts_with(discovery_prefix) &&
+               name != "config-file";
+    };
+    Launch launch;
+    for (const std::string& variable : start_.environment) {
+        const auto is_named = [&](std::string_view name) { return variable.starts_with(name); };
+        if (stays(option_of_variable(variable)) &&
+            std::ranges::none_of(systemd_variables, is_named))
+            launch.environment.push_back(variable);
+    }
+    if (!config_file_.empty()) {
+        const YAML::Node file = QUORATE_TRY(load_yaml(config_text_, config_file_.native()));
+        launch.config_text = changed_file(file, options_, changes);
+        launch.arguments = {"--config-file=" + config_copy.string()};
+        return launch;
+    }
+    for (const Flag& flag : flags_in({start_.command.begin() + 1, start_.command.end()}))
+        if (stays(flag.name)) std::ranges::copy(flag.words, std::back_inserter(launch.arguments));
+    for (const auto& [name, value] : changes)
+        launch.arguments.push_back("--" + name + "=" + value);
+    return launch;
+}
+
+Result<std::optional<OwnersEtcd>> read_owners_etcd(const machine::Layout& layout) {
+    auto start = QUORATE_TRY(read_as_json<OwnersStart>(layout.owners_start()));
+    if (!start) return std::nullopt;
+    return QUORATE_TRY(OwnersEtcd::of(std::move(*start)));
+}
+
+Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart& start) {
+    return replace_file(layout.owners_start(), json_lines(start) + "\n");
+}
+
+Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& layout) {
+    using Addresses = std::vector<ReplicaAddress>;
+    const auto read = QUORATE_TRY(read_as_json<Addresses>(layout.adopted_members()));
+    const Addresses members = read.value_or(Addresses());
+    if (members.size() > limits::replicas_max)
+        return refused("lists too many members", layout.adopted_members());
+    for (const ReplicaAddress& member : members)
+        for (const std::string& url : {member.peer_url, member.client_url})
+            QUORATE_TRY(etcd::parse_url(url));
+    return members;
+}
+
+Result<void> write_adopted_members(const machine::Layout& layout,
+                                   const std::vector<ReplicaAddress>& members) {
+    return replace_file(layout.adopted_members(), json_lines(members) + "\n");
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,154 @@
+#include "adapters/places/server/adopting.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "adapters/base/random.hpp"
+#include "adapters/etcd/url.hpp"
+#include "adapters/machine/home.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/joining.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "adapters/servers/calls.hpp"
+#include "core/consensus/hand_over.hpp"
+#include "core/consensus/joining.hpp"
+
+namespace quorate::servers {
+namespace {
+
+Result<std::string> peer_host_of(const ReplicaAddress& member) {
+    return QUORATE_TRY(etcd::parse_url(member.peer_url)).host;
+}
+
+// An adoption changes nothing that a client could notice: no history goes, and no timing moves.
+Result<machine::Setup> adopted_setup(const ServerOptions& options) {
+    machine::Setup setup;
+    setup.tls = false;
+    setup.port_base = options.port_base;
+    return with_change(setup, {.values = {{"compaction", "off"}, {"election_timeout_max", "1s"}}});
+}
+
+Result<void> ask_own_server(const machine::Layout& layout, const consensus::HandOver& change) {
+    const consensus::ChangeReply reply = QUORATE_TRY(ask_change(layout, change));
+    const auto* refusal = std::get_if<Refused>(&reply.outcome);
+    if (refusal != nullptr && refusal->refusal == Refusal::not_possible)
+        return refused(refusal->text, "the record");
+    if (const auto after = state_after(reply); !after)
+        return unavailable(after.error().what, "the record");
+    return {};
+}
+
+}  // namespace
+
+Result<ServerOptions> adopters_options(const std::vector<ReplicaAddress>& members, Ordinal self,
+                                       std::uint16_t port_base) {
+    ServerOptions options;
+    options.name = members.at(self.value).name;
+    options.port_base = port_base;
+    options.is_adopted = true;
+    const std::string own_host = QUORATE_TRY(peer_host_of(members[self.value]));
+    if (!own_host.starts_with("127.")) options.advertise = as_address(own_host).value_or("");
+    for (const ReplicaAddress& member : members) {
+        if (!consensus::is_server_name(member.name))
+            return refused(
+                "is no name for a server; restart that member with a --name of up to 63 "
+                "letters, digits, dots, underscores and hyphens",
+                member.name);
+        QUORATE_TRY(etcd::parse_url(member.client_url));
+        const std::string host = QUORATE_TRY(peer_host_of(member));
+        if (member.name == options.name) continue;
+        if (host == own_host)
+            return refused("has the members " + options.name + " and " + member.name +
+                               ", and a machine has only one server; move one to another machine",
+                           host);
+        options.doors.push_back(url_of(host, Ports(port_base).door));
+    }
+    return options;
+}
+
+Result<HeldPorts> hold_ports_of_agents(const ServerOptions& options) {
+    const Ports ports(options.port_base);
+    HeldPorts held;
+    for (const std::uint16_t port : {ports.pages, ports.door, ports.reports}) {
+        auto one = hold_port(any_address(), port);
+        if (!one)
+            return refused("is in use, and Quorate needs " + std::to_string(ports.pages) + " to " +
+                               std::to_string(ports.reports) +
+                               "; give all members another --port-base, such as 12379",
+                           "port " + std::to_string(port));
+        held.push_back(std::move(*one));
+    }
+    return held;
+}
+
+Result<bool> another_door_is_open(const ServerOptions& options) {
+    std::string silent;
+    for (const std::string& named : options.doors) {
+        const DoorUrl door = QUORATE_TRY(parse_door(named, 0));
+        const PortState state = try_port(QUORATE_TRY(resolve(door.host)), door.port);
+        if (state == PortState::open) return true;
+        if (state == PortState::silent) silent = named;
+    }
+    if (silent.empty()) return false;
+    const Ports ports(options.port_base);
+    return refused("neither accepts nor rejects a connection; open the ports " +
+                       std::to_string(ports.door) + " and " + std::to_string(ports.reports) +
+                       " between the machines of all members",
+                   silent);
+}
+
+Result<void> found_by_adoption(const machine::Layout& layout, const ServerOptions& options,
+                               const std::vector<ReplicaAddress>& members, ClusterRecord record,
+                               consensus::HandOver first) {
+    first.name = options.name;
+    first.id.value = random_number();
+    consensus::Acceptor acceptor = adopting_acceptor({random_number()}, std::move(record), first);
+    consensus::SharedState& state = acceptor.accepted->state;
+    const machine::Setup setup = QUORATE_TRY(adopted_setup(options));
+    return fill_directory(layout, [&](const machine::Layout& filled) -> Result<void> {
+        QUORATE_TRY(write_first_files(filled, options, {}, setup));
+        QUORATE_TRY(agent::write_adopted_members(filled, members));
+        state.files = QUORATE_TRY(collect_shared_files(filled));
+        return write_server(filled, {*server_with_id(state, first.id), options}, acceptor);
+    });
+}
+
+Result<void> ask_for_handover(const machine::Layout& layout, const ServerOptions& options,
+                              const Token& token, consensus::HandOver change) {
+    const auto local = read_local_server(layout);
+    change.name = options.name;
+    change.id = local ? local->self.id : consensus::ServerId{random_number()};
+    if (local && ask_view(layout)) return ask_own_server(layout, change);
+
+    const consensus::JoinReply reply = QUORATE_TRY(ask_any_door(
+        options, token,
+        {options.name, change.id, advertised_address(options), change.member.version, {}, change}));
+    const auto self = server_with_id(reply.chosen->state, change.id);
+    if (change.claim != VolumeClaim::adopting || !self || (local && local->self == *self))
+        return {};
+    return fill_directory(layout, [&](const machine::Layout& filled) {
+        return write_joined_server(filled, *self, options, reply);
+    });
+}
+
+std::optional<consensus::Proposal> accepted_proposal(const machine::Layout& layout) {
+    const auto acceptor = read_acceptor(layout).value_or(std::nullopt);
+    return acceptor ? acceptor->accepted : std::nullopt;
+}
+
+Result<void> prepare_adopted_volume(const machine::Layout& layout, const agent::OwnersEtcd& etcd) {
+    const LocalServer server = QUORATE_TRY(read_local_server(layout));
+    QUORATE_TRY(agent::write_owners_start(layout, etcd.start()));
+    const std::filesystem::path link = layout.replica(server.self.replica) / "etcd";
+    std::error_code none;
+    if (std::filesystem::read_symlink(link, none) == etcd.data_directory()) return {};
+    QUORATE_TRY(make_directory(link.parent_path()));
+    ::unlink(link.c_str());
+    if (::symlink(etcd.data_directory().c_str(), link.c_str()) != 0)
+        return failed("create a symlink", errno, link);
+    return {};
+}
+
+}  // namespace quorate::servers

@@ -1,0 +1,570 @@
+#!/usr/bin/env python3
+"""quorate adopt on the machines of systemd_test.py, whose units run etcd as owners do.
+
+usage: adoption_test.py ROOT QUORATE
+
+QUORATE_ADOPTIONS is the number of adoptions that are killed; the default is 12.
+"""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+
+import systemd_test
+from image_test import ROOT
+from release_test import run
+from systemd_test import ADDRESSES, WithMachines, commands_in, until
+
+DATA = "/var/lib/etcd"
+DROP_IN = "/etc/systemd/system/etcd.service.d/zz-quorate.conf"
+UNIT = """[Service]
+Type=notify
+User=etcd
+EnvironmentFile=-/etc/default/etcd
+ExecStart=/usr/local/bin/etcd {flags}
+Restart=on-abnormal
+ProtectSystem=strict
+ReadWritePaths=/var/lib/etcd
+PrivateTmp=yes
+[Install]
+WantedBy=multi-user.target
+"""
+# A writer, a watch and a lease of 5 s, whose settings never change.
+CLIENT = """set -eu
+etcdctl put lease-holder alive --lease $(etcdctl lease grant 5 | cut -d' ' -f2 | tee lease)
+etcdctl lease keep-alive $(cat lease) >/dev/null &
+etcdctl watch --rev 1 --prefix w/ >watched &
+for n in $(seq 1000000); do
+    [ -e stop ] && touch stopped && wait
+    etcdctl --command-timeout 1s put w/$n x >/dev/null && echo w/$n $(date +%s.%N) >>acknowledged || true
+    sleep 0.05
+done
+"""
+PATRONI = """scope: pg
+name: n1
+restapi: {listen: "0.0.0.0:8008", connect_address: "d:8008"}
+etcd3: {hosts: "a:2379,b:2379,c:2379", username: root, password: secret}
+bootstrap: {dcs: {loop_wait: 1}, initdb: [no-sync], pg_hba: [host all all 127.0.0.1/32 trust]}
+postgresql:
+  listen: 127.0.0.1:5432
+  connect_address: d:5432
+  data_dir: /srv/pg/data
+  pgpass: /srv/pg/pgpass
+  parameters: {unix_socket_directories: ""}
+  authentication: {superuser: {username: postgres}, replication: {username: r}}
+"""
+API_SERVER = """cd /root; openssl genrsa -out key 2048; echo secret,admin,1,system:masters >tokens
+systemd-run --quiet --unit api --working-directory /root /root/kube-apiserver --etcd-servers $ETCDCTL_ENDPOINTS \\
+    --cert-dir serving --token-auth-file tokens --service-account-issuer https://d --service-account-key-file key \\
+    --service-account-signing-key-file key --service-cluster-ip-range 10.96.0.0/16
+"""
+
+
+def etcd_of(release):
+    if release == "3.4":
+        return pathlib.Path("/usr/bin/etcd")
+    listed = subprocess.run([ROOT / "tools/etcd-versions", "--list"], capture_output=True, text=True, check=True)
+    return pathlib.Path(re.findall(rf"^{release}\.\d+ (/.*)", listed.stdout, re.MULTILINE)[-1])
+
+
+def as_flags(options):
+    return " \\\n  ".join(f"--{name} {value}" if value != "true" else f"--{name}" for name, value in options.items())
+
+
+def as_variables(options):
+    return "".join(f"ETCD_{name.upper().replace('-', '_')}={value}\n" for name, value in options.items())
+
+
+class WithOwnersEtcd(WithMachines):
+    access = ""
+
+    def options_of(self, server, client="http", peer="http"):
+        members = ",".join(f"pg_{one.name}={peer}://{one.name}:2380" for one in self.servers)
+        return {"name": f"pg_{server.name}", "data-dir": DATA, "initial-cluster": members,
+                "listen-client-urls": f"{client}://0.0.0.0:2379", "listen-peer-urls": f"{peer}://0.0.0.0:2380",
+                "advertise-client-urls": f"{client}://{ADDRESSES[server.name]}:2379",
+                "initial-advertise-peer-urls": f"{peer}://{server.name}:2380", "initial-cluster-state": "new"}
+
+    def install_etcd(self, server, release, folder="usr/local/bin"):
+        (server.root / folder).mkdir(exist_ok=True)
+        for program in (etcd_of(release), etcd_of(release).with_name("etcdutl")):
+            if program.exists() and not (release == "3.4" and program.name == "etcdutl"):
+                (server.root / folder / program.name).unlink(missing_ok=True)
+                shutil.copy(program, server.root / folder)
+
+    def start_etcd(self, release, files_of, client="http"):
+        """files_of: gives the flags of a server's unit, and further files by their paths."""
+        for server in self.servers:
+            self.install_etcd(server, release)
+            flags, files = files_of(server)
+            for path, text in {"etc/default/etcd": "", "etc/systemd/system/etcd.service": UNIT.format(flags=flags),
+                               **files}.items():
+                (server.root / path).write_text(text)
+            server.must(f"id etcd || useradd --system etcd; install -d -o etcd -m 700 {DATA}; systemctl daemon-reload;"
+                        "systemctl --quiet enable etcd; systemctl --no-block start etcd")
+        endpoints = ",".join(f"{client}://{ADDRESSES[server.name]}:2379" for server in self.servers)
+        self.client_settings = f"export ETCDCTL_ENDPOINTS={endpoints}\n"
+        for server in self.servers:
+            until("etcd", lambda: server.attempt("systemctl is-active etcd").returncode == 0)
+
+    def make_certificates(self):
+        """Each machine gets one for its name and address. The key of the CA is on none."""
+        folder = self.a.folder.parent
+        key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+        run("openssl", "req", "-x509", *key, "-subj", "/CN=owner", "-days", "400", "-keyout", folder / "ca.key",
+            "-out", folder / "ca.crt")
+        for name, machine in self.machines.items():
+            pki = machine.root / "etc/owner"
+            pki.mkdir()
+            shutil.copy(folder / "ca.crt", pki)
+            run("openssl", "req", "-x509", *key, "-subj", f"/CN={name}", "-days", "20", "-CA", folder / "ca.crt",
+                "-CAkey", folder / "ca.key", "-addext", f"subjectAltName=DNS:{name},IP:{ADDRESSES[name]}",
+                "-addext", "basicConstraints=CA:FALSE", "-keyout", pki / "own.key", "-out", pki / "own.crt")
+            (pki / "own.key").chmod(0o644)
+
+    def start_client(self):
+        (self.d.root / "root/client").write_text(self.client_settings + CLIENT)
+        self.d.must("systemd-run --quiet --unit client --working-directory /root sh /root/client")
+        self.await_a_write()
+
+    def acknowledged(self):
+        file = self.d.root / "root/acknowledged"
+        return [line.split() for line in file.read_text().splitlines()] if file.exists() else []
+
+    def await_a_write(self):
+        before = len(self.acknowledged())
+        until("a write", lambda: len(self.acknowledged()) > before)
+
+    def assert_client_lost_nothing(self):
+        self.await_a_write()
+        self.d.must("touch /root/stop")
+        until("the end of the writer", (self.d.root / "root/stopped").exists)
+        stored = set(self.etcdctl("get --prefix w/ --keys-only").split())
+        self.assertLessEqual({key for key, _ in self.acknowledged()}, stored)
+
+        def watched():
+            return re.findall(r"w/\d+", (self.d.root / "root/watched").read_text())
+        until("the last event", lambda: set(watched()) == stored)
+        self.assertEqual(len(watched()), len(stored))
+        self.assertEqual(self.etcdctl("get lease-holder --print-value-only"), "alive\n")
+
+    def longest_pause(self, during):
+        first = len(self.acknowledged()) - 1
+        during()
+        self.await_a_write()
+        times = [float(at) for _, at in self.acknowledged()[first:]]
+        return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+    def member_list(self):
+        return self.etcdctl("member list")
+
+    def adopt(self, servers=None):
+        """With the commands that the first machine prints."""
+        first, *others = servers or self.servers
+        (plan,) = commands_in("docs/servers/adopt.md", "**1. ")
+        printed = first.must(printed_command(first.must(f"{plan} {self.access}")))
+        for other in others:
+            other.must(printed_command(printed))
+        return printed
+
+    def undo(self, servers=None):
+        for server in servers or self.servers:
+            server.must(*commands_in("docs/servers/adopt.md", "## The way back"))
+            server.must(f"test ! -e {DROP_IN}; test ! -e /etc/quorate; ! pgrep --exact quorate")
+
+    def await_steady(self):
+        self.await_voters([f"pg_{server.name}" for server in self.servers])
+
+    def destroy_data(self, server):
+        before = self.member_ids()
+        server.must(f"rm -rf {DATA}/member; kill -KILL {server.must('pgrep --exact etcd')}")
+        until("a new member", lambda: self.member_ids() - before)
+        self.await_steady()
+
+    def assert_refused(self, server, command, text):
+        # An agent that runs writes to its directory all the time.
+        files = f"find /etc $(test -e {DROP_IN} || echo /var/lib/quorate) -type f -printf '%p %T@\\n' 2>&1 | sort;" \
+                "pgrep --exact etcd || true"
+        before = server.must(files)
+        done = server.attempt(command)
+        self.assertEqual((done.returncode, done.stderr.count("\n")), (5, 1), done.stdout + done.stderr)
+        self.assertIn(text, done.stderr)
+        self.assertEqual(server.must(files), before)
+
+
+def printed_command(text):
+    return re.search(r"^  (sudo quorate adopt apply .*)", text, re.MULTILINE).group(1)
+
+
+class Shapes(WithOwnersEtcd):
+    def adopt_heal_and_undo(self):
+        self.start_client()
+        members = self.member_list()
+        by_hand = self.longest_pause(lambda: [server.must("systemctl restart etcd") for server in self.servers])
+        adopting = self.longest_pause(self.adopt)
+        print(f"longest pause: {adopting:.2f} s, and {by_hand:.2f} s by hand", end=" ", flush=True)
+        self.assertEqual(self.member_list(), members)
+        self.await_steady()
+        self.assertEqual(self.b.must("stat --format %U /proc/$(pgrep --exact etcd)"), "etcd\n")
+        self.destroy_data(self.b)
+        members = self.member_list()
+        self.undo()
+        self.assertEqual(self.member_list(), members)
+        self.assert_client_lost_nothing()
+
+    def test_plain_http_by_variables_on_3_4(self):
+        self.start_etcd("3.4", lambda one: ("$DAEMON_ARGS", {"etc/default/etcd": as_variables(self.options_of(one))}))
+        self.adopt_heal_and_undo()
+
+    def test_a_configuration_file_and_tls_without_client_certificates_on_3_5(self):
+        def files_of(server):
+            options = {**self.options_of(server, client="https"), "auto-compaction-retention": "1",
+                       "client-transport-security": {"cert-file": "/etc/owner/own.crt", "key-file": "/etc/owner/own.key"}}
+            return "--config-file /etc/etcd.yaml", {"etc/etcd.yaml": json.dumps(options)}
+        self.make_certificates()
+        self.start_etcd("3.5", files_of, client="https")
+        self.client_settings += "export ETCDCTL_CACERT=/etc/owner/ca.crt\n"
+        self.assert_refused(self.a, "quorate adopt plan", "give --cacert")
+        self.access = "--cacert /etc/owner/ca.crt"
+        self.adopt_heal_and_undo()
+
+    def start_with_the_owners_ca_and_a_password(self, release):
+        def files_of(server):
+            tls = {f"{side}{name}": value for side in ("", "peer-") for name, value in (
+                ("cert-file", "/etc/owner/own.crt"), ("key-file", "/etc/owner/own.key"),
+                ("trusted-ca-file", "/etc/owner/ca.crt"), ("client-cert-auth", "true"))}
+            jwt = "jwt,pub-key=/etc/owner/jwt.pub,priv-key=/etc/owner/jwt.key,sign-method=RS256,ttl=1h"
+            options = {**self.options_of(server, "https", "https"), **tls, "auth-token": jwt, "bcrypt-cost": "4"}
+            return as_flags(options), {"etc/owner/jwt.key": key, "etc/owner/jwt.pub": public, "root/password": "secret\n"}
+        self.make_certificates()
+        key = self.d.must("openssl genrsa -traditional | tee /root/jwt.key")
+        public = self.d.must("openssl rsa -pubout -in /root/jwt.key")
+        self.start_etcd(release, files_of, client="https")
+        self.client_settings += "cd /etc/owner; export ETCDCTL_CACERT=$PWD/ca.crt ETCDCTL_CERT=$PWD/own.crt " \
+                                "ETCDCTL_KEY=$PWD/own.key; cd /root\n"
+        for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.etcdctl(words)
+        self.client_settings += "export ETCDCTL_USER=root:secret\n"
+        self.assert_refused(self.a, "quorate adopt plan", "--password-file")
+        self.access = "--user root --password-file /root/password"
+
+    def test_flags_the_owners_ca_and_a_password_on_3_6(self):
+        self.start_with_the_owners_ca_and_a_password("3.6")
+        self.adopt_heal_and_undo()
+
+    def test_an_adopted_cluster_is_backed_up_restored_changed_and_upgraded(self):
+        self.start_with_the_owners_ca_and_a_password("3.6")
+        self.etcdctl("put greeting hello")
+        users = self.etcdctl("user list")
+        self.adopt()
+        self.assertIn("/etc/owner/own.crt ends in", self.a.attempt("quorate status").stdout)
+        self.a.must("install -d -o etcd /var/lib/etcd/store; quorate snapshot create file:///var/lib/etcd/store")
+        self.etcdctl("put greeting overwritten")
+        token = systemd_test.token_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
+        self.a.must(f"quorate restore apply --token {token}")
+        self.await_steady()
+        self.assert_key_is_kept()
+        self.assertEqual(self.etcdctl("user list"), users)
+
+        self.b.must("quorate set quota=3GiB; grep --quiet quota-backend-bytes /proc/$(pgrep --exact etcd)/cmdline")
+        self.c.must("quorate certificates rotate --authority")
+        for server in self.servers:
+            self.install_etcd(server, "3.7", "opt")
+        self.a.must("quorate upgrade --etcd /opt/etcd")
+        self.await_steady()
+        until("the refusal", lambda: "3.7" in self.a.must("strings /var/lib/etcd/member/snap/db | grep -o 'clusterVersion3...'"))
+        self.assert_refused(self.a, "quorate adopt undo", "install that release there first")
+        self.assert_key_is_kept()
+
+    def test_an_adopted_cluster_with_a_password_is_rebuilt_from_one_member(self):
+        self.start_with_the_owners_ca_and_a_password("3.6")
+        self.etcdctl("put greeting hello")
+        self.adopt()
+        for server in (self.b, self.c):
+            server.must(f"systemctl stop etcd; rm -rf {DATA}/member")
+        for server in self.servers:
+            server.must("systemctl --no-block restart etcd")
+        plan = until("a plan", lambda: re.search(r"--token \S+", self.a.attempt("quorate recover plan").stdout))
+        self.a.must(f"quorate recover apply {plan.group(0)}")
+        self.await_steady()
+        self.assert_key_is_kept()
+
+    def test_a_unit_with_a_shell_whose_owner_goes_on_changing_it(self):
+        def files_of(server):
+            unit = UNIT.replace("/usr/local/bin/etcd {flags}", '/bin/bash -c "GOMAXPROCS=$(nproc) /usr/local/bin/etcd"')
+            return "", {"etc/default/etcd": as_variables(self.options_of(server)), "etc/systemd/system/etcd.service": unit}
+
+        def status():
+            return self.a.attempt("quorate status").stdout
+
+        self.start_etcd("3.5", files_of)
+        self.adopt()
+        self.a.must("grep --quiet GOMAXPROCS= /proc/$(pgrep --exact etcd)/environ; cd /root; quorate report")
+        self.assertNotIn("differs", status())
+        add_a_flag = "sed -i 's|bin/etcd|& --max-txn-ops 7|'"
+        self.a.must(f"{add_a_flag} /etc/systemd/system/etcd.service; systemctl daemon-reload")
+        self.assertIn("differs", status())
+        self.a.must(f"{add_a_flag} {DROP_IN}; systemctl daemon-reload; systemctl restart etcd")
+        self.assertNotIn("differs", status())
+
+        self.a.must("echo ETCD_HEARTBEAT_INTERVAL=abc >>/etc/default/etcd; systemctl --no-block restart etcd")
+        until("the cause", lambda: "HEARTBEAT" in self.a.must("systemctl show --property StatusText etcd"))
+        self.assertIn("that etcd.service gives", status())
+        self.a.must("sed -i /HEARTBEAT/d /etc/default/etcd; systemctl stop etcd; systemctl start etcd")
+        self.await_steady()
+        self.undo()
+
+    def test_the_agents_get_a_changed_password(self):
+        self.start_with_the_owners_ca_and_a_password("3.6")
+        self.adopt()
+        self.etcdctl("user passwd root --interactive=false <<END\nother\nEND\n")
+        self.c.must("systemctl restart etcd")
+        for server in self.servers:
+            server.must("echo other >/etc/quorate/etcd-password; systemctl reload etcd")
+        self.await_steady()
+
+    def test_one_member_on_3_7(self):
+        self.servers = (self.a,)
+        self.start_etcd("3.7", lambda one: (as_flags(self.options_of(one)), {}))
+        self.start_client()
+        for _ in range(2):
+            self.assertIn("1 of 1", self.adopt())
+            self.await_steady()
+            self.undo()
+        self.assert_client_lost_nothing()
+
+
+class Clients(WithOwnersEtcd):
+    def start_plain_etcd(self, release):
+        self.start_etcd(release, lambda one: (as_flags(self.options_of(one)), {}))
+
+    def test_patroni_keeps_its_primary_with_authentication_on(self):
+        def goes_on_leading():
+            def cycles():
+                return self.d.must("journalctl --unit pg").count("the leader with the lock")
+            before = cycles()
+            until("cycles of the leader", lambda: cycles() >= before + 3)
+
+        self.start_plain_etcd("3.4")
+        for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.etcdctl(words)
+        self.access = "--user root --password-file /root/password"
+        for server in self.servers:
+            server.must("echo secret >/root/password")
+        self.d.must("install -d -o postgres /srv/pg")
+        (self.d.root / "srv/pg/patroni.yml").write_text(PATRONI)
+        self.d.must("systemd-run --quiet --unit pg --uid postgres --setenv PATH=/usr/bin:$(echo /usr/lib/postgresql/*/bin) "
+                    "patroni /srv/pg/patroni.yml")
+        goes_on_leading()
+        postgres = self.d.must("head -1 /srv/pg/data/postmaster.pid")
+        self.d.must("patronictl --config-file /srv/pg/patroni.yml pause --wait")
+        self.adopt()
+        self.d.must("patronictl --config-file /srv/pg/patroni.yml resume --wait")
+        goes_on_leading()
+        self.assertEqual(self.d.must("head -1 /srv/pg/data/postmaster.pid"), postgres)
+        self.d.must("test ! -e /srv/pg/data/pg_wal/00000002.history")
+
+    def test_an_api_server_lists_nothing_again(self):
+        def ask(path, options=""):
+            return self.d.attempt(f"curl --fail --insecure --oauth2-bearer secret {options} https://localhost:6443/{path}")
+
+        def lists():
+            return re.findall(r"^apiserver_watch_cache_initializations_total.*", ask("metrics").stdout, re.MULTILINE)
+
+        programs = sorted(etcd_of("3.6").parents[2].glob("kube/*/kube-apiserver"))
+        if not programs:
+            self.skipTest("needs tools/kube-versions")
+        self.start_plain_etcd("3.6")
+        shutil.copy(programs[-1], self.d.root / "root")
+        self.d.must(self.client_settings + API_SERVER)
+        until("the API server", lambda: ask("readyz").returncode == 0)
+        before = lists()
+        self.assertTrue(before)
+        self.adopt()
+        self.undo()
+        self.assertEqual(ask("api/v1/namespaces", """--json '{"metadata": {"name": "new"}}'""").returncode, 0)
+        until("the cache", lambda: ask("api/v1/namespaces/new?resourceVersion=0").returncode == 0)
+        self.assertEqual(lists(), before)
+
+
+class PlainCluster(WithOwnersEtcd):
+    def setUp(self):
+        super().setUp()
+        self.start_etcd("3.5", lambda one: ("", {"etc/default/etcd": as_variables(self.options_of(one))}))
+        self.etcdctl("put greeting hello")
+
+    def test_each_refusal_is_one_line_and_changes_nothing(self):
+        def refused_while(change, undo, text, on=self.a):
+            # etcd adds a member only when all have been connected for 5 s.
+            until(change, lambda: on.attempt(change).returncode == 0)
+            self.assert_refused(self.a, "quorate adopt plan", text)
+            on.must(undo)
+            until("a plan", lambda: self.a.attempt("quorate adopt plan").returncode == 0)
+
+        def refused_with_variable(variable, text):
+            refused_while(f"echo {variable} >>/etc/default/etcd; systemctl restart etcd",
+                          "sed -i '$d' /etc/default/etcd; systemctl restart etcd", text)
+
+        apply = printed_command(self.a.must("quorate adopt plan"))
+        etcdctl = self.client_settings + "etcdctl "
+        self.assert_refused(self.a, "quorate adopt undo", "nothing to undo")
+        self.assert_refused(self.a, "quorate adopt apply", "quorate adopt plan prints it")
+        self.assert_refused(self.a, "quorate adopt plan --unit nothing", "no such unit")
+        refused_while("systemctl stop etcd", "systemctl start etcd", "pg_c", on=self.c)
+        refused_while(etcdctl + "member add --learner new --peer-urls http://d:2380",
+                      etcdctl + "member list | grep unstarted | cut -d, -f1 | xargs etcdctl member remove", "never started")
+        refused_with_variable("ETCD_UNSAFE_NO_FSYNC=true", "unsafe-no-fsync")
+        refused_with_variable("ETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381", "--port-base")
+        refused_while("iptables -A INPUT -p tcp --dport 2382 -j DROP", "iptables -F", "open the ports", on=self.b)
+        refused_while("iptables -A INPUT -p tcp --syn --dport 2380 -j REJECT", "iptables -F", "peer URL", on=self.b)
+        refused_while("sed -i '/^Restart/a ExecStop=/bin/true' /etc/systemd/system/etcd.service; systemctl daemon-reload",
+                      "sed -i '/^ExecStop/d' /etc/systemd/system/etcd.service; systemctl daemon-reload", "may remove")
+        refused_while("install -D /dev/null /etc/kubernetes/manifests/etcd.yaml", "rm -r /etc/kubernetes",
+                      "quorate check --endpoint")
+        self.install_etcd(self.a, "3.6")
+        self.assert_refused(self.a, "quorate adopt plan", "its next start would run 3.6")
+        self.install_etcd(self.a, "3.5")
+        self.c.must("sed -i s/pg_c/pg_x/ /etc/default/etcd; systemctl restart etcd")
+        self.assert_refused(self.a, apply, "its members have changed")
+        self.adopt([self.a])
+        self.assert_refused(self.b, "quorate adopt plan | grep -o 'quorate adopt apply --token [0-9a-f]*' | sh", "--join-token")
+
+    def test_halfway_a_member_that_is_off_keeps_its_place(self):
+        members = self.member_list()
+        others = printed_command(self.adopt([self.a, self.b]))
+        status = json.loads(self.a.attempt("quorate status --output json").stdout)
+        self.assertEqual(status["phase"], "adopting")
+        self.assertIn("adopt all first", self.a.attempt("quorate set quota=3GiB").stderr)
+        self.assertIn("adopt undo", self.a.attempt("dpkg --remove quorate").stderr)
+        self.c.cut_power()
+        until("the finding", lambda: "keeps the member" in self.a.attempt("quorate status").stdout)
+        self.assert_refused(self.b, "quorate adopt undo --timeout 2s", "all other members to serve")
+        self.c.boot()
+        until("the adoption", lambda: self.c.attempt(others).returncode == 0)
+        self.assertEqual(self.member_list(), members)
+
+    def test_a_member_with_other_urls_than_at_first_is_not_restarted(self):
+        token = re.search(r"--join-token \S+", self.adopt([self.a])).group(0)
+        self.b.must("sed -i '/ADVERTISE_CLIENT/s/10.77.0.2/b/' /etc/default/etcd; systemctl restart etcd")
+        etcd = self.b.must("pgrep --exact etcd")
+        done = self.b.attempt(printed_command(self.b.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+        self.assertIn("has other URLs", done.stderr)
+        self.assertEqual(self.b.must(f"test ! -e {DROP_IN}; pgrep --exact etcd"), etcd)
+
+    def test_a_removed_member_is_given_back_stopped(self):
+        self.adopt()
+        self.a.must("quorate server remove pg_c")
+        until("the end of its unit", lambda: self.c.attempt("systemctl is-active etcd").returncode != 0)
+        self.assertIn("it is stopped", self.c.must("quorate adopt undo"))
+        self.assert_key_is_kept()
+
+    def test_the_manual_starts_members_that_were_restored_by_hand(self):
+        self.adopt()
+        self.a.must("etcdctl snapshot save /root/saved")
+        self.etcdctl("put greeting overwritten")
+        for server in self.servers:
+            server.must("systemctl stop etcd")
+        for server in self.servers:
+            shutil.copy(self.a.root / "root/saved", server.root / "root/snapshot")
+            options = {name: value for name, value in self.options_of(server).items()
+                       if name in ("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls")}
+            server.must(f"rm -r {DATA}; /usr/local/bin/etcdutl snapshot restore /root/snapshot {as_flags(options)}; chown -R etcd {DATA};"
+                        "systemctl --no-block start etcd")
+        until("the refusal", lambda: "behind" in self.a.attempt("quorate status").stdout)
+        for server in self.servers:
+            server.must("quorate adopt undo --force; systemctl --no-block start etcd")
+        self.assert_key_is_kept()
+
+    def test_all_others_at_once_lose_nothing(self):
+        self.start_client()
+        others = printed_command(self.adopt([self.a]))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            # The plan of one may find the member of the other restarting.
+            list(pool.map(lambda one: until("the adoption", lambda: one.attempt(others).returncode == 0), (self.b, self.c)))
+        self.await_steady()
+        self.assert_client_lost_nothing()
+
+    def test_the_unit_gets_its_member_back_if_the_agent_cannot_run_it(self):
+        others = printed_command(self.adopt([self.a]))
+        self.b.must("sed -i '/^Restart/a InaccessiblePaths=/etc/quorate' /etc/systemd/system/etcd.service;"
+                    "systemctl daemon-reload")
+        done = self.b.attempt(others)
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("without Quorate again", done.stderr)
+        self.c.must(others)
+        self.b.must("sed -i '/^Inaccessible/d' /etc/systemd/system/etcd.service; systemctl daemon-reload;" + others)
+        self.await_steady()
+
+    def test_a_member_without_data_is_given_back_stopped_and_adopted_after_its_repair(self):
+        others = printed_command(self.adopt([self.a, self.b]))
+        self.b.must(f"rm -rf {DATA}/member; kill -KILL $(pgrep --exact etcd)")
+        until("the advice", lambda: "adopt undo" in self.b.attempt("quorate status").stdout)
+        self.assertIn("it is stopped", self.b.must("quorate adopt undo"))
+        self.etcdctl("member list | grep pg_b | cut -d, -f1 | xargs etcdctl member remove")
+        until("the new member", lambda: self.d.attempt(
+            self.client_settings + "etcdctl member add pg_b --peer-urls http://b:2380").returncode == 0)
+        self.b.must("sed -i s/=new/=existing/ /etc/default/etcd; systemctl start etcd")
+        token = re.search(r"--join-token \S+", others).group(0)
+        for server in (self.b, self.c):
+            server.must(printed_command(server.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+        self.await_steady()
+
+    def test_adopted_members_outlast_a_power_cut_a_new_package_and_the_loss_of_all_files(self):
+        self.adopt()
+        members = self.member_ids()
+        for server in self.servers:
+            server.cut_power()
+        for server in self.servers:
+            server.boot()
+        self.await_steady()
+        etcd, agent = self.b.must("pgrep --exact etcd"), self.b.must("pgrep --newest --exact quorate").strip()
+        self.b.install_package()
+        until("the end of the agent", lambda: self.b.attempt(f"test -e /proc/{agent}").returncode != 0)
+        self.await_steady()
+        self.assertEqual((self.b.must("pgrep --exact etcd"), self.member_ids()), (etcd, members))
+        self.c.must(f"systemctl stop etcd; rm -rf {DATA}/* /var/lib/quorate/*; systemctl start etcd")
+        self.await_steady()
+        self.assertEqual(len(self.member_ids() & members), 2)
+        self.assert_key_is_kept()
+
+    def test_an_adoption_that_is_killed_is_finished_or_undone(self):
+        draws = random.Random(1)
+        self.start_client()
+        members = self.member_list()
+        adopted = []
+
+        def killed(server, command):
+            server.attempt(f"timeout --signal KILL {draws.uniform(0.05, 1.5):.2f} {command.removeprefix('sudo ')}")
+
+        def give_back(server):
+            done = server.attempt("quorate adopt undo --unit etcd")
+            self.assertTrue(done.returncode == 0 or "nothing to undo" in done.stderr, done.stdout + done.stderr)
+            server.must(f"test ! -e {DROP_IN}")
+            until("the member", lambda: server.attempt("quorate adopt plan").returncode == 0)
+
+        for _ in range(int(os.environ.get("QUORATE_ADOPTIONS", 12))):
+            while len(adopted) == 3 or (adopted and draws.random() < 0.3):
+                server = adopted.pop(draws.randrange(len(adopted)))
+                killed(server, "quorate adopt undo")
+                give_back(server)
+            server = draws.choice([one for one in self.servers if one not in adopted])
+            apply = printed_command(server.must("quorate adopt plan"))
+            if adopted:
+                apply = apply.replace("--join-token JOIN-TOKEN", adopted[0].must("quorate token create").split("\n")[1])
+            killed(server, apply)
+            if draws.random() < 0.3:
+                give_back(server)
+                continue
+            server.must(apply)
+            adopted.append(server)
+        self.assertEqual(self.member_list(), members)
+        self.assert_client_lost_nothing()
+
+
+if __name__ == "__main__":
+    systemd_test.main()

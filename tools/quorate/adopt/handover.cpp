@@ -1,0 +1,471 @@
+#include "tools/quorate/adopt/handover.hpp"
+
+#include <algorithm>
+#include <iostream>
+
+#include "adapters/api/client.hpp"
+#include "adapters/backup/snapshot.hpp"
+#include "adapters/base/password_file.hpp"
+#include "adapters/base/random.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/disk/examine.hpp"
+#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "adapters/servers/calls.hpp"
+#include "adapters/status/ask.hpp"
+#include "adapters/status/status_json.hpp"
+#include "core/consensus/hand_over.hpp"
+#include "core/rules/adoption.hpp"
+#include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/server/start.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr Span step_pause = milliseconds(100);
+constexpr Span etcd_deadline = seconds(5);
+constexpr std::uint32_t failed_starts_max = 3;
+
+std::filesystem::path kept_password() {
+    return std::filesystem::path(service_config_dir) / "etcd-password";
+}
+
+// What the members say of themselves now.
+struct Members {
+    MemberStatus own;
+    bool others_serve = false;
+    MemberId successor;  // a voter that serves; 0: there is none
+};
+
+class MemberHandover {
+  public:
+    MemberHandover(const EtcdUnit& unit, const machine::Layout& layout, HandoverRequest request)
+        : unit_(unit), layout_(layout), request_(std::move(request)) {}
+
+    Exit run() {
+        if (auto ready = prepare(); !ready) return fail(Exit::refused, ready.error());
+        begin(request_.goal);
+        for (;;) {
+            if (auto seen = observe(); !seen) return fail(Exit::failed, seen.error());
+            const auto [step, because] = next_handover_step(facts_);
+            if (step == HandoverStep::finish) return finish();
+            if (step == HandoverStep::give_up) return give_up(because);
+            show(because);
+            if (auto done = carry_out(step); !done) note_failure(done.error());
+        }
+    }
+
+  private:
+    Result<void> prepare() {
+        if (request_.plan) return prepare_with(*request_.plan);
+        members_ = QUORATE_TRY(agent::read_adopted_members(layout_));
+        if (const auto server = servers::read_local_server(layout_)) {
+            self_ = server->self.replica;
+            options_ = server->options;
+        }
+        // Before its first start the server has noted nothing. Without the owner's files no member
+        // can be asked, and then this one cannot serve either.
+        if (auto process = unit_.process()) {
+            process->start.access = request_.access;
+            if (auto etcd = agent::OwnersEtcd::of(process->start)) etcd_ = std::move(*etcd);
+        }
+        if (auto noted = agent::read_owners_etcd(layout_); noted && *noted)
+            etcd_ = std::move(**noted);
+        return request_.goal == Manager::owner ? check_way_back() : Result<void>();
+    }
+
+    Result<void> prepare_with(const AdoptionPlan& plan) {
+        etcd_ = plan.etcd;
+        members_ = plan.members;
+        self_ = plan.self;
+        options_ = QUORATE_TRY(servers::adopters_options(members_, self_, request_.port_base));
+        options_.etcd = etcd_->start().command.front();
+        options_.config_dir = service_config_dir;
+        if (plan.has_agents && !request_.join_token && !knows_other_agents())
+            return needs_join_token();
+        if (!plan.has_agents && request_.join_token)
+            return refused(
+                "no adopted member answers; start its unit, or give the --port-base that "
+                "it has. For the first member, leave the option out",
+                "--join-token");
+        held_ = QUORATE_TRY(servers::hold_ports_of_agents(options_));
+        facts_.needs_snapshot = !plan.has_agents;
+        return {};
+    }
+
+    tl::unexpected<Failure> needs_join_token() const {
+        return refused(
+            "another member is adopted, or is being adopted; add --join-token with the "
+            "token that sudo quorate token create prints there",
+            unit_.name());
+    }
+
+    Result<void> check_way_back() const {
+        DiskReport data;
+        if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data)) return {};
+        const auto binary = process::find_etcd(etcd_->start().command.front());
+        if (!binary) return tl::unexpected(binary.error());
+        const Version written = parse_version(data.cluster_version);
+        if (!binary_is_older(binary->version, written)) return {};
+        return refused("is etcd " + to_text(binary->version) + ", and the cluster runs " +
+                           minor_text(written) + " now; install that release there first",
+                       binary->path);
+    }
+
+    void begin(Manager goal) {
+        facts_.goal = goal;
+        facts_.is_claimed = facts_.has_restarted = facts_.has_failed = false;
+        facts_.is_forced = request_.is_forced;
+        deadline_ = clock::since_boot() + request_.timeout;
+    }
+
+    bool knows_other_agents() const {
+        const auto accepted = servers::accepted_proposal(layout_);
+        return accepted && has_another_agent(accepted->state, self_);
+    }
+
+    // A connection from before could be that of an etcd that is stopping.
+    std::unique_ptr<etcd::Client> new_client(const ReplicaAddress& member) const {
+        const agent::EtcdKeys& keys = etcd_->keys();
+        auto client = etcd::Client::create(
+            {.client_url = member.client_url, .peer_url = "", .login = keys.login}, keys.client);
+        return client ? std::move(*client) : nullptr;
+    }
+
+    Members ask_members() const {
+        Members now;
+        const auto own =
+            etcd_ && self_.value < members_.size() ? new_client(members_[self_.value]) : nullptr;
+        if (own) now.own = own->status(etcd_deadline);
+        if (!now.own.serves || facts_.has_restarted) return now;
+        const auto answer = own->members(Freshness::linearizable, etcd_deadline);
+        const auto* list = std::get_if<MemberList>(&answer);
+        if (list == nullptr) return now;
+        now.others_serve = std::ranges::all_of(list->members, [&](const ListedMember& listed) {
+            if (listed.id == now.own.member_id) return true;
+            const auto known = std::ranges::find(members_, listed.name, &ReplicaAddress::name);
+            const auto client = known == members_.end() ? nullptr : new_client(*known);
+            const MemberStatus status = client ? client->status(etcd_deadline) : MemberStatus{};
+            if (!status.serves || status.member_id != listed.id) return false;
+            now.successor = listed.id;
+            return true;
+        });
+        return now;
+    }
+
+    std::optional<agent::AgentStatus> ask_agent() const {
+        return agent::status_in(
+            api::Client(layout_.socket(self_)).status(agent::ask_deadline).value_or(""));
+    }
+
+    // Empty: the agent may still bring its member to serve.
+    std::string trouble_of_agent() const {
+        const auto status = ask_agent();
+        if (!status) return {};
+        if (const auto& parked = status->view.parked; parked && parked->replica == self_)
+            return parked->reason;
+        const agent::AgentReport& report = *status->self.agent;
+        return report.etcd_failures >= failed_starts_max ? report.etcd_exit.value_or("") : "";
+    }
+
+    // An adoption that goes back may have failed for another reason than the data.
+    bool has_data() const {
+        if (facts_.own_serves) return true;
+        if (servers::is_marked_as_removed(layout_)) return false;
+        if (!etcd_) return true;
+        const auto status = ask_agent();
+        if (const auto parked = status ? status->view.parked : std::nullopt;
+            parked && parked->replica == self_ &&
+            (!cause_ || parked->next_step.is(ActionKind::undo_adoption)))
+            return false;
+        DiskReport disk;
+        if (!disk::examine_etcd(etcd_->data_directory(), disk)) return false;
+        const auto accepted = servers::accepted_proposal(layout_);
+        if (!accepted || !accepted->state.record) return disk.shape != DiskShape::empty;
+        return holds_its_member(*accepted->state.record, self_, disk);
+    }
+
+    Result<void> observe() {
+        const UnitState unit = QUORATE_TRY(unit_.state());
+        facts_.configured = unit.configured;
+        facts_.running = unit.running;
+        now_ = ask_members();
+        const bool is_the_former = facts_.has_restarted && unit.running != unit.configured;
+        // A member that refuses this command serves its other clients.
+        facts_.own_serves = (now_.own.serves || now_.own.refuses_agents) && !is_the_former;
+        facts_.own_leads = now_.own.leader == now_.own.member_id && now_.successor != MemberId{};
+        facts_.others_serve = now_.others_serve;
+        if (facts_.goal == Manager::owner && !facts_.has_restarted) facts_.has_data = has_data();
+        observe_record();
+        if (facts_.has_restarted && unit.has_failed)
+            note_failure({FailureKind::refused, "has failed; see journalctl --unit " + unit_.name(),
+                          unit_.name()});
+        if (facts_.goal == Manager::quorate && unit.running == Manager::quorate)
+            if (const std::string trouble = trouble_of_agent(); !trouble.empty())
+                note_failure({FailureKind::refused, trouble, "the agent"});
+        facts_.has_failed |= clock::since_boot() >= deadline_;
+        return {};
+    }
+
+    void observe_record() {
+        const auto view = servers::ask_view(layout_);
+        facts_.is_adopted = facts_.is_last_acceptor = false;
+        if (!view || !view->is_confirmed || !view->state->record) return;
+        record_ = view->state->record;
+        const ReplicaEntry* entry = record_->replicas.find(self_);
+        facts_.is_adopted = entry != nullptr && !is_unadopted(entry->claim);
+        facts_.is_last_acceptor = has_another_agent(*view->state, self_) &&
+                                  std::ranges::count(view->acceptors, self_) > 0;
+        if (facts_.goal == Manager::quorate && entry != nullptr)
+            facts_.is_claimed = facts_.is_adopted || entry->claim == VolumeClaim::adopting;
+    }
+
+    Result<void> carry_out(HandoverStep step) {
+        switch (step) {
+            case HandoverStep::take_snapshot:
+                return take_snapshot();
+            case HandoverStep::claim:
+                return claim();
+            case HandoverStep::move_leader:
+                // Whether it has worked shows in the next answers.
+                if (const auto own = new_client(members_[self_.value]))
+                    std::ignore = own->move_leader(now_.successor, etcd_deadline);
+                return {};
+            case HandoverStep::configure:
+                return facts_.goal == Manager::quorate ? configure() : unit_.start_etcd_itself();
+            case HandoverStep::restart:
+            case HandoverStep::stop:
+                return restart(step);
+            case HandoverStep::go_back:
+                cause_ = trouble_.value_or(Failure{{}, "the time is over", "--timeout"});
+                begin(Manager::owner);
+                return {};
+            case HandoverStep::wait:
+            case HandoverStep::finish:
+            case HandoverStep::give_up:
+                break;
+        }
+        pause();
+        return {};
+    }
+
+    Result<void> take_snapshot() {
+        const std::filesystem::path folder = layout_.root() / "set-aside" / "before-adoption";
+        const agent::EtcdKeys& keys = etcd_->keys();
+        const auto own =
+            QUORATE_TRY(backup::member_at(etcd_->client_url(), keys.client, keys.login));
+        QUORATE_TRY(make_directory(folder));
+        const auto store = QUORATE_TRY(store::open_store("file://" + folder.string()));
+        const auto taken = backup::take_snapshot(*own.client, own.origin, *store, folder);
+        if (!taken) return refused(taken.error().what, "the snapshot");
+        if (!taken->manifest.proof && taken->manifest.content.keys > 0)
+            return unavailable("the member gave no hash to compare it with", "the snapshot");
+        std::cout << "  the snapshot is in file://" << folder.string() << std::endl;
+        facts_.needs_snapshot = false;
+        return {};
+    }
+
+    Result<void> claim() {
+        const bool adopts = facts_.goal == Manager::quorate;
+        const Result<void> claimed = adopts ? claim_for_quorate() : ask(VolumeClaim::returning);
+        if (!claimed && facts_.is_forced) warn(text_of(claimed.error()));
+        facts_.is_claimed = claimed || facts_.is_forced;
+        if (!facts_.is_claimed) return claimed;
+        trouble_.reset();
+        if (!request_.plan || !adopts) return {};
+        QUORATE_TRY(check_addresses());
+        return give_to_service(layout_, request_.plan->user);
+    }
+
+    // The agents know the URLs that the members had when the first was adopted.
+    Result<void> check_addresses() const {
+        const ReplicaAddress& own = members_[self_.value];
+        const std::vector<ReplicaAddress> first = QUORATE_TRY(agent::read_adopted_members(layout_));
+        if (std::ranges::count(first, own) > 0) return {};
+        return refused(
+            "has other URLs than when the adoption began; run quorate adopt undo on all "
+            "machines, and adopt all again",
+            "member " + own.name);
+    }
+
+    // Two first members may be adopted at the same moment. Each holds its door by now.
+    Result<void> claim_for_quorate() {
+        if (facts_.running == Manager::quorate)
+            return servers::ask_view(layout_) ? ask(VolumeClaim::adopting)
+                                              : unavailable("does not answer yet", "the server");
+        // The command that wrote the drop-in had claimed the member before.
+        if (!request_.plan) return {};
+        if (request_.join_token || knows_other_agents()) return ask(VolumeClaim::adopting);
+        if (QUORATE_TRY(servers::another_door_is_open(options_))) return needs_join_token();
+        std::vector<RunningMember> members;
+        for (const checkup::Member& member : request_.plan->cluster.members)
+            members.push_back(running_member(member.status));
+        return servers::found_by_adoption(layout_, options_, members_,
+                                          adopted_record({random_uuid()}, members),
+                                          handover_to(VolumeClaim::adopting));
+    }
+
+    consensus::HandOver handover_to(VolumeClaim claim) const {
+        // Only the plan has shown that this member is the one of this machine.
+        const MemberStatus own =
+            request_.plan ? request_.plan->cluster.members[self_.value].status : MemberStatus{};
+        return {claim, self_, {}, {}, running_member(own)};
+    }
+
+    Result<void> ask(VolumeClaim claim) {
+        if (claim != VolumeClaim::adopting) {
+            if (servers::is_marked_as_removed(layout_)) return {};
+            if (!is_server(layout_))
+                return refused(
+                    "has lost its files, so the other agents cannot be informed; restart " +
+                        unit_.name() + " and repeat this, or add --force",
+                    layout_.root());
+            if (!knows_other_agents() && !servers::ask_view(layout_)) return {};
+        }
+        servers::Token token = request_.join_token.value_or(servers::Token{});
+        if (knows_other_agents() && (token.text.empty() || claim != VolumeClaim::adopting))
+            token = {QUORATE_TRY(read_password(layout_.token()))};
+        return servers::ask_for_handover(layout_, options_, token, handover_to(claim));
+    }
+
+    Result<void> configure() {
+        agent::OwnersAccess access = etcd_->start().access;
+        if (const auto& login = etcd_->keys().login) {
+            QUORATE_TRY(replace_file(kept_password(), login->password + "\n"));
+            access.password_file = kept_password();
+        }
+        QUORATE_TRY(give_to_service(layout_, request_.plan->user));
+        std::vector<std::string> words{installed_program(), "adopt", "run",         "--unit",
+                                       unit_.name(),        "--dir", layout_.root()};
+        std::ranges::move(access_words(access), std::back_inserter(words));
+        return unit_.start_quorate_with(words);
+    }
+
+    Result<void> restart(HandoverStep step) {
+        held_.clear();
+        facts_.has_restarted = true;
+        // An etcd that has outlived its server would keep the data from the next one.
+        if (facts_.running == Manager::none && is_server(layout_))
+            QUORATE_TRY(machine::end_leftovers(layout_));
+        return step == HandoverStep::stop ? unit_.stop() : unit_.restart();
+    }
+
+    Exit finish() {
+        const std::string name = options_.name.empty() ? "this member" : options_.name;
+        if (facts_.goal == Manager::quorate) return report_adoption(name);
+        if (auto released = release(); !released)
+            return fail(Exit::failed, text_of(released.error()) + "; " + unit_.name() +
+                                          " runs without Quorate. Repeat quorate adopt undo");
+        const std::string outcome =
+            unit_.name() + " starts " + name + " without Quorate again" +
+            (!facts_.has_data
+                 ? "; its data is lost, or is not what this member last ran with, so it "
+                   "is stopped. If you have restored all members yourself, start it. If "
+                   "the others serve, remove the member with etcdctl, and add it again"
+             : facts_.own_serves
+                 ? ""
+                 : ", and it does not serve; see journalctl --unit " + unit_.name());
+        if (cause_) return fail(Exit::failed, text_of(*cause_) + "; " + outcome);
+        std::cout << outcome << "\nQuorate's files are in "
+                  << (layout_.root() / "set-aside").string() << std::endl;
+        return Exit::ok;
+    }
+
+    Result<void> release() {
+        Result<void> released;
+        Polling(request_.timeout, step_pause * 5).until([&] {
+            released = ask(VolumeClaim::foreign);
+            return released || facts_.is_forced || released.error().kind == FailureKind::refused;
+        });
+        if (!released && !facts_.is_forced) return released;
+        if (!released)
+            warn(
+                "the other agents still take this member for adopted, and may replace it when it "
+                "is down; adopt it again, or run quorate adopt undo on their machines too");
+        if (present(layout_.root())) QUORATE_TRY(servers::set_stopped_server_aside(layout_));
+        QUORATE_TRY(servers::unmark(layout_));
+        QUORATE_TRY(remove_tree(kept_password()));
+        return forget_service();
+    }
+
+    Exit report_adoption(const std::string& name) const {
+        std::cout << name << " is adopted: " << adoption_progress(*record_) << ". "
+                  << (is_adopting(record_) ? "Quorate replaces no member until all are."
+                                           : "Quorate looks after the cluster; see quorate status.")
+                  << std::endl;
+        return Exit::ok;
+    }
+
+    Exit give_up(const std::string& because) const {
+        const std::string why = trouble_ ? text_of(*trouble_) : "it still " + shown_;
+        const bool is_untouched = !facts_.is_claimed && !cause_ && facts_.configured != facts_.goal;
+        if (cause_) warn(text_of(*cause_));
+        return fail(is_untouched ? Exit::refused : Exit::failed,
+                    because + ": " + why + "; " +
+                        (is_untouched ? unit_.name() + " is as before"
+                                      : std::string("repeat quorate adopt ") +
+                                            (facts_.goal == Manager::quorate ? "apply" : "undo")) +
+                        (facts_.goal == Manager::owner
+                             ? ". With --force, undo waits for no other member or agent"
+                             : ""));
+    }
+
+    // What may work later is tried until the time is over.
+    void note_failure(const Failure& failure) {
+        const bool is_news = !trouble_ || trouble_->what != failure.what;
+        trouble_ = failure;
+        facts_.has_failed |= failure.kind == FailureKind::refused;
+        if (facts_.has_failed) return;
+        if (is_news) std::cout << "  waiting: " << text_of(failure) << std::endl;
+        pause();
+    }
+
+    void show(const std::string& because) {
+        if (std::exchange(shown_, because) != because) std::cout << because << std::endl;
+    }
+
+    static void pause() {
+        Polling polling(step_pause * 2, step_pause);
+        std::ignore = polling.next() && polling.next();
+    }
+
+    const EtcdUnit& unit_;
+    const machine::Layout& layout_;
+    const HandoverRequest request_;
+
+    std::optional<agent::OwnersEtcd> etcd_;
+    std::vector<ReplicaAddress> members_;
+    Ordinal self_;
+    servers::ServerOptions options_;
+    servers::HeldPorts held_;
+
+    HandoverFacts facts_;
+    Members now_;
+    std::optional<ClusterRecord> record_;
+    Instant deadline_;
+    std::string shown_;
+    std::optional<Failure> trouble_;  // the last one
+    std::optional<Failure> cause_;    // why an adoption goes back
+};
+
+}  // namespace
+
+std::vector<std::string> access_words(const agent::OwnersAccess& access) {
+    std::vector<std::string> words;
+    for (const auto& [option, value] :
+         {std::pair("--cacert", access.cacert), std::pair("--cert", access.cert),
+          std::pair("--key", access.key), std::pair("--user", access.user),
+          std::pair("--password-file", access.password_file)})
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    return words;
+}
+
+Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
+                      HandoverRequest request) {
+    return MemberHandover(unit, layout, std::move(request)).run();
+}
+
+}  // namespace quorate::cli

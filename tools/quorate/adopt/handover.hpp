@@ -1,0 +1,28 @@
+// Carries out the steps of core/rules/handover.hpp on this machine: `quorate adopt apply`, and
+// `quorate adopt undo`.
+#pragma once
+
+#include "adapters/places/server/adopting.hpp"
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/adopt/plan.hpp"
+
+namespace quorate::cli {
+
+struct HandoverRequest {
+    Manager goal = Manager::quorate;
+    // Absent for an undo, and for an adoption whose unit starts Quorate already.
+    std::optional<AdoptionPlan> plan = {};
+    agent::OwnersAccess access = {};
+    std::optional<servers::Token> join_token = {};
+    std::uint16_t port_base = servers::default_port_base;
+    bool is_forced = false;
+    Span timeout = {};  // for the whole of it, and once more for the way back
+};
+
+// The options of `quorate adopt` that name this access.
+std::vector<std::string> access_words(const agent::OwnersAccess& access);
+
+// Prints its steps, and every failure.
+Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout, HandoverRequest request);
+
+}  // namespace quorate::cli

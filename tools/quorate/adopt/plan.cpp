@@ -1,0 +1,177 @@
+#include "tools/quorate/adopt/plan.hpp"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/fsuid.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/wording.hpp"
+#include "adapters/checkup/survey.hpp"
+#include "adapters/disk/examine.hpp"
+#include "adapters/etcd/url.hpp"
+#include "adapters/places/server/adopting.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/checkup/check.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/server/start.hpp"
+
+namespace quorate::cli {
+namespace {
+
+bool is_in_memory(const std::filesystem::path& directory) {
+    struct statfs found {};
+    return ::statfs(directory.c_str(), &found) == 0 &&
+           (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
+}
+
+// The agents run as that user. etcd has read its own files already.
+Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user) {
+    for (const std::string& file : {access.cacert, access.cert, access.key}) {
+        if (file.empty()) continue;
+        QUORATE_TRY(check_service_can_use(file));
+        ::setfsgid(user.group);
+        ::setfsuid(user.user);
+        const FileDescriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+        ::setfsuid(0);
+        ::setfsgid(0);
+        if (opened.get() < 0)
+            return refused(
+                "is missing, or the user of etcd cannot read it; the agents run as that "
+                "user",
+                file);
+    }
+    return {};
+}
+
+Result<void> check_directory(const machine::Layout& layout) {
+    QUORATE_TRY(check_service_can_use(installed_program()));
+    QUORATE_TRY(check_service_can_use(layout.root()));
+    const servers::DirectorySurvey survey = QUORATE_TRY(servers::survey_directory(layout));
+    if (survey.content == consensus::DirectoryContent::other)
+        return refused("holds " + survey.stranger + "; choose an empty directory with --dir",
+                       layout.root());
+    if (present(installed_dir_link) && !is_installed(layout))
+        return refused("this machine has a server already; run quorate server uninstall first",
+                       installed_dir_link);
+    if (is_server(layout) && !present(layout.adopted_members()))
+        return refused(
+            "belongs to a server of another cluster; choose another directory with --dir",
+            layout.root());
+    return {};
+}
+
+// The messages of a check-up name its own options.
+Result<backup::ServingMember> own_member(const agent::OwnersEtcd& etcd) {
+    const std::string url = etcd.client_url();
+    auto member = backup::member_at(url, etcd.keys().client, etcd.keys().login);
+    if (member || member.error().kind != FailureKind::unavailable) return member;
+    return refused(
+        std::string("does not answer; wait until the member serves") +
+            (etcd.keys().client ? ", or give --cacert, --cert and --key as to etcdctl" : ""),
+        url);
+}
+
+Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember& own) {
+    const std::filesystem::path data = plan.etcd.data_directory();
+    checkup::AdoptionCase input{
+        plan.cluster,
+        plan.cluster.members[plan.self.value].listed.id,
+        QUORATE_TRY(process::find_etcd(plan.etcd.start().command[0])).version,
+        {},
+        is_in_memory(data),
+        etcd::count_v2_keys(*own.port, seconds(30))};
+    QUORATE_TRY(disk::examine_etcd(data, input.disk));
+    if (const auto refusal = checkup::refusal_to_adopt(input))
+        return refused(refusal->evidence + "; " + refusal->next_step, plan.etcd.start().unit);
+    return {};
+}
+
+std::string writes_during(std::size_t members) {
+    if (members > 2) return "go on; this member is away for a few seconds";
+    return "pause for a few seconds, since a quorum needs this member";
+}
+
+}  // namespace
+
+Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                                   const machine::Layout& layout, std::uint16_t port_base) {
+    OwnersProcess process = QUORATE_TRY(unit.process());
+    process.start.access = access;
+    QUORATE_TRY(check_user_can_read(access, process.user));
+    AdoptionPlan plan{
+        QUORATE_TRY(agent::OwnersEtcd::of(process.start)), process.user, {}, {}, {}, {}};
+    QUORATE_TRY(plan.etcd.check_options());
+    QUORATE_TRY(check_directory(layout));
+
+    const backup::ServingMember own = QUORATE_TRY(own_member(plan.etcd));
+    plan.cluster = QUORATE_TRY(checkup::survey(own, plan.etcd.keys().login));
+    std::vector<checkup::Member>& members = plan.cluster.members;
+    std::ranges::sort(members, {}, [](const checkup::Member& one) { return one.listed.name; });
+    const auto self = std::ranges::find(members, own.origin.member,
+                                        [](const checkup::Member& one) { return one.listed.name; });
+    if (self == members.end())
+        return refused("its member completes no linearizable read; bring a quorum back",
+                       unit.name());
+    plan.self.value = static_cast<std::uint32_t>(self - members.begin());
+    QUORATE_TRY(check_cluster(plan, own));
+
+    for (const checkup::Member& member : members)
+        plan.members.push_back({member.listed.name, member.listed.peer_urls[0], member.client_url});
+    plan.token = checkup::adoption_token(plan.cluster);
+    const auto options = QUORATE_TRY(servers::adopters_options(plan.members, plan.self, port_base));
+    QUORATE_TRY(servers::hold_ports_of_agents(options));
+    plan.has_agents = QUORATE_TRY(servers::another_door_is_open(options));
+    return plan;
+}
+
+void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout,
+                         const std::string& apply, const std::string& format) {
+    const checkup::Checkup checkup = checkup::judge(plan.cluster);
+    const checkup::Member& own = plan.cluster.members[plan.self.value];
+    const std::string& unit = plan.etcd.start().unit;
+    if (printed({format}, {{"unit", unit},
+                           {"member", own.listed.name},
+                           {"members", plan.members.size()},
+                           {"etcd_version", to_text(own.status.version)},
+                           {"db_size", own.status.db_size.value},
+                           {"data_dir", plan.etcd.data_directory().string()},
+                           {"findings", findings_json(checkup.findings)},
+                           {"unchecked", findings_json(checkup.unchecked)},
+                           {"needs_join_token", plan.has_agents},
+                           {"token", plan.token}}))
+        return;
+    const std::filesystem::path& file = plan.etcd.config_file();
+    std::cout << "etcd " << to_text(own.status.version) << " of " << unit << ": member "
+              << own.listed.name << " of " << plan.members.size() << ", "
+              << render_size(own.status.db_size.value)
+              << (plan.members.size() > 1 ? ", all members equal by hash" : "")
+              << "\nstays    names, addresses, certificates, users, " << plan.etcd.options().size()
+              << " options" << (file.empty() ? "" : " in " + file.string()) << ", "
+              << plan.etcd.data_directory().string() << "\nchanges  " << unit
+              << " starts Quorate, and Quorate starts etcd; etcd's log moves to `quorate log`"
+              << "\n         Quorate keeps its files in " << layout.root().string() << " and "
+              << service_config_dir << "\n";
+    const char* label = "risks    ";
+    for (const auto& [check, evidence, next_step] : checkup.findings)
+        std::cout << std::exchange(label, "         ") << evidence << "; " << next_step << "\n";
+    std::cout << "writes   " << writes_during(plan.members.size())
+              << "\nlater    quorate backup enable STORE"
+              << (plan.etcd.option("auto-compaction-retention", "0") == "0"
+                      ? "; unless a client compacts, quorate set compaction=on"
+                      : "")
+              << "\nNothing was changed. To adopt this member, run:\n  " << apply
+              << (plan.has_agents ? " --join-token JOIN-TOKEN\n`sudo quorate token create` prints "
+                                    "JOIN-TOKEN on the machine of an adopted member."
+                                  : "")
+              << std::endl;
+}
+
+}  // namespace quorate::cli

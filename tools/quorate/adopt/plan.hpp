@@ -1,0 +1,27 @@
+// What an adoption of the etcd on this machine would do, or why it is refused. It only reads.
+#pragma once
+
+#include "core/rules/checkup/adoptable.hpp"
+#include "tools/quorate/adopt/unit.hpp"
+
+namespace quorate::cli {
+
+struct AdoptionPlan {
+    agent::OwnersEtcd etcd;
+    ServiceUser user;
+    checkup::RunningEtcd cluster;
+    std::vector<ReplicaAddress> members;  // of `cluster`, in the same order: by name
+    Ordinal self;
+    std::string token;
+    bool has_agents = false;  // a server of Quorate answers on the machine of another member
+};
+
+// `port_base`: as for `quorate server`. Refused: one line with the cause and the next step.
+Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                                   const machine::Layout& layout, std::uint16_t port_base);
+
+// `apply`: the command that carries it out.
+void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout,
+                         const std::string& apply, const std::string& format);
+
+}  // namespace quorate::cli

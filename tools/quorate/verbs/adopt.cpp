@@ -1,0 +1,211 @@
+// quorate adopt: takes over the etcd that a unit of systemd runs on this machine, and gives it back
+// (tools/quorate/adopt).
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <iostream>
+
+#include "adapters/base/environment.hpp"
+#include "adapters/base/password_file.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/machine/file_lock.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/print/output.hpp"
+#include "tools/quorate/server/install.hpp"
+#include "tools/quorate/server/start.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+constexpr const char* adoption_lock = "/run/quorate-adopt.lock";
+
+struct AdoptArguments {
+    std::string unit;
+    std::string dir = service_dir();
+    agent::OwnersAccess access;
+    std::uint32_t port_base = servers::default_port_base;
+    std::string output = "text";
+    std::string token;
+    std::string join_token;
+    bool is_forced = false;
+    std::string timeout = "5m";
+    std::vector<std::string> command;
+};
+
+agent::OwnersAccess with_absolute_paths(agent::OwnersAccess access) {
+    for (std::string* path : {&access.cacert, &access.cert, &access.key, &access.password_file})
+        if (!path->empty()) *path = home_at(*path).root();
+    return access;
+}
+
+// Only root can read the variables of another user's process, and change a unit.
+tl::expected<EtcdUnit, Exit> unit_of(const AdoptArguments& arguments, const std::string& verb) {
+    if (::geteuid() != 0)
+        return tl::unexpected(
+            fail(Exit::usage, "adopt " + verb + ": needs root; run it with sudo"));
+    if (arguments.access.user.find_first_of(" \t\n\"'\\$%;") != std::string::npos)
+        return tl::unexpected(fail(Exit::usage, "--user " + arguments.access.user +
+                                                    ": a unit of systemd cannot name this user"));
+    ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
+    // gRPC's own resolver waits for DNS even for a name in /etc/hosts, which etcd finds at once.
+    ::setenv("GRPC_DNS_RESOLVER", "native", 0);
+    auto unit = EtcdUnit::find(arguments.unit);
+    if (unit) return *unit;
+    return tl::unexpected(fail(Exit::refused, unit.error()));
+}
+
+Result<AdoptionPlan> plan_of(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    return plan_adoption(unit, with_absolute_paths(arguments.access), home_at(arguments.dir),
+                         static_cast<std::uint16_t>(arguments.port_base));
+}
+
+std::string apply_command(const AdoptArguments& arguments, const std::string& token) {
+    std::string line = "sudo quorate adopt apply --token " + token;
+    if (!arguments.unit.empty()) line += " --unit " + as_word(arguments.unit);
+    if (arguments.dir != default_service_dir) line += in_dir(home_at(arguments.dir));
+    if (arguments.port_base != servers::default_port_base)
+        line += " --port-base " + std::to_string(arguments.port_base);
+    for (const std::string& word : access_words(with_absolute_paths(arguments.access)))
+        line += " " + as_word(word);
+    return line;
+}
+
+Exit plan_verb(const AdoptArguments& arguments) {
+    const auto unit = unit_of(arguments, "plan");
+    if (!unit) return unit.error();
+    if (present(unit->drop_in()))
+        return fail(Exit::refused,
+                    unit->name() +
+                        ": starts Quorate already; see quorate status. If an adoption "
+                        "was interrupted, run quorate adopt apply or quorate adopt undo");
+    const auto plan = plan_of(arguments, *unit);
+    if (!plan) return fail(Exit::refused, plan.error());
+    print_adoption_plan(*plan, home_at(arguments.dir), apply_command(arguments, plan->token),
+                        arguments.output);
+    return Exit::ok;
+}
+
+Exit print_next_command(const AdoptArguments& arguments, const AdoptionPlan& plan) {
+    if (plan.has_agents || plan.members.size() == 1) return Exit::ok;
+    const auto token = join_token_of(home_at(arguments.dir), hours(1));
+    if (!token) return fail(Exit::failed, token.error());
+    std::cout << "Within an hour, run this on the machine of each other member:\n  "
+              << apply_command(arguments, plan.token) << " --join-token " << token->text
+              << std::endl;
+    return Exit::ok;
+}
+
+Result<HandoverRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    HandoverRequest request{.access = with_absolute_paths(arguments.access),
+                            .port_base = static_cast<std::uint16_t>(arguments.port_base)};
+    if (!arguments.join_token.empty())
+        request.join_token =
+            QUORATE_TRY(servers::parse_token(arguments.join_token, "--join-token"));
+    if (present(unit.drop_in())) return request;
+    request.plan = QUORATE_TRY(plan_of(arguments, unit));
+    if (arguments.token == request.plan->token) return request;
+    return refused(arguments.token.empty()
+                       ? "is missing; quorate adopt plan prints it"
+                       : "is not that of the cluster as it is now: its members "
+                         "have changed, or it is another one; run quorate adopt "
+                         "plan again",
+                   "--token");
+}
+
+Result<HandoverRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    if (!present(unit.drop_in()) && !present(home_at(arguments.dir).adopted_members()))
+        return refused("is not adopted, so there is nothing to undo", unit.name());
+    return HandoverRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
+}
+
+Exit hand_over_verb(const AdoptArguments& arguments, Manager goal) {
+    const auto timeout = duration_of("--timeout", arguments.timeout);
+    if (!timeout) return Exit::usage;
+    const auto unit = unit_of(arguments, goal == Manager::quorate ? "apply" : "undo");
+    if (!unit) return unit.error();
+    const auto lock = machine::FileLock::attempt(adoption_lock);
+    if (!lock)
+        return fail(Exit::refused, "another quorate adopt runs on this machine; wait for it");
+    if (auto loaded = unit->load_what_is_written(); !loaded)
+        return fail(Exit::failed, loaded.error());
+    auto request = goal == Manager::quorate ? request_to_apply(arguments, *unit)
+                                            : request_to_undo(arguments, *unit);
+    if (!request) return fail(Exit::refused, request.error());
+    request->timeout = *timeout;
+    const Exit exit = hand_over_member(*unit, home_at(arguments.dir), *request);
+    return exit == Exit::ok && request->plan ? print_next_command(arguments, *request->plan) : exit;
+}
+
+Exit run_verb(const AdoptArguments& arguments) {
+    std::error_code error;
+    auto etcd = agent::OwnersEtcd::of({arguments.unit, arguments.command, whole_environment(),
+                                       std::filesystem::current_path(error), arguments.access});
+    if (!etcd) return fail(Exit::usage, etcd.error());
+    if (auto usable = etcd->check_options(); !usable) return fail(Exit::usage, usable.error());
+    ServerArguments server;
+    server.dir = arguments.dir;
+    server.options.config_dir = service_config_dir;
+    server.options.etcd = arguments.command.front();
+    server.adopted = std::move(*etcd);
+    server.own_words = {"quorate",      "adopt", "run",        "--unit",
+                        arguments.unit, "--dir", arguments.dir};
+    std::ranges::move(access_words(arguments.access), std::back_inserter(server.own_words));
+    server.own_words.emplace_back("--");
+    std::ranges::copy(arguments.command, std::back_inserter(server.own_words));
+    return serve(server);
+}
+
+void add_access_options(const Verb& verb, agent::OwnersAccess& access) {
+    verb.add_option("--cacert", access.cacert,
+                    "CA of etcd's client port; default: the one that the member trusts");
+    const Option cert = verb.add_option("--cert", access.cert,
+                                        "client certificate for the agents; default: the member's");
+    verb.add_option("--key", access.key, "key of that certificate").needs("--cert");
+    cert.needs("--key");
+    const Option user = verb.add_option("--user", access.user, "an etcd user with the role root");
+    verb.add_option("--password-file", access.password_file, "file with the password of that user")
+        .needs("--user");
+    user.needs("--password-file");
+}
+
+}  // namespace
+
+void add_adopt(const Verb& program) {
+    auto arguments = std::make_shared<AdoptArguments>();
+    const Verb adopt =
+        program.add_verb("adopt", "takes over the etcd that systemd runs on this machine");
+    const Verb plan = adopt.add_verb("plan", "checks the etcd, and says what an adoption changes");
+    const Verb apply = adopt.add_verb("apply", "restarts this member under an agent, on its data");
+    const Verb undo = adopt.add_verb("undo", "gives this member back to its unit");
+    const Verb run = adopt.add_verb("run", "runs an adopted member; its unit starts this");
+    for (const Verb& verb : {plan, apply, undo, run}) {
+        verb.add_option("--unit", arguments->unit, "unit of the etcd; default: of the only one");
+        verb.add_option("--dir", arguments->dir, "directory for Quorate's files").show_default();
+    }
+    for (const Verb& verb : {plan, apply, run})
+        add_access_options(verb, arguments->access);
+    for (const Verb& verb : {plan, apply})
+        verb.add_option("--port-base", arguments->port_base,
+                        "Quorate takes the ports 2 to 4 above it, on all machines")
+            .in_range(1U, 65'531U)
+            .show_default();
+    for (const Verb& verb : {apply, undo})
+        verb.add_option("--timeout", arguments->timeout, "how long to wait").show_default();
+    add_output(plan, arguments->output);
+    apply.add_option("--token", arguments->token, "token that quorate adopt plan has printed");
+    apply.add_option("--join-token", arguments->join_token,
+                     "for all members but the first: from quorate token create on an adopted one");
+    undo.add_flag("--force", arguments->is_forced,
+                  "wait for no other member or agent, even if writes then fail for a while");
+    run.add_option("command", arguments->command, "etcd and its flags, after --").required();
+    plan.runs([arguments] { return plan_verb(*arguments); });
+    apply.runs([arguments] { return hand_over_verb(*arguments, Manager::quorate); });
+    undo.runs([arguments] { return hand_over_verb(*arguments, Manager::owner); });
+    run.runs([arguments] { return run_verb(*arguments); });
+}
+
+}  // namespace quorate::cli
