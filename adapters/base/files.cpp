@@ -161,7 +161,7 @@ Result<void> remove_tree(const fs::path& directory) {
         fs::remove_all(directory, error);
     while (error == std::errc::no_such_file_or_directory);
     if (error) return failed("delete", error.value(), directory);
-    return sync(parent_of(directory));
+    return present(parent_of(directory)) ? sync(parent_of(directory)) : Result<void>();
 }
 
 Result<std::vector<std::string>> names_in(const fs::path& directory) {
