@@ -127,12 +127,12 @@ void AgentKeeper::probe() {
         if (status && status->self.ready && status->self.role == agent::Role::voter)
             service = {status->self.member_id, status->view.voters,
                        status->self.leader && status->self.agent->sync_time >= sync_is_slow_from};
-        if (status && service.voters == 0)
-            for (const Finding& finding : status->view.diagnosis.findings) {
-                if (finding.replica != self_) continue;
-                if (service.trouble.empty()) service.trouble = finding.what;
-                service.serves_clients |= finding.serves_clients;
-            }
+        if (status && service.voters == 0) {
+            service.denies_agent = status->self.agent->denies_agent;
+            for (const Finding& finding : status->view.diagnosis.findings)
+                if (finding.replica == self_ && service.trouble.empty())
+                    service.trouble = finding.what;
+        }
         return std::function<void()>([this, service] {
             hooks_.probed(service);
             if (service.leads_from_a_slow_disk) tune();

@@ -19,8 +19,8 @@ class AgentKeeper {
         MemberId voter;  // the own member, while it serves as a voter; otherwise 0
         std::uint32_t voters = 0;
         bool leads_from_a_slow_disk = false;
-        std::string trouble = {};     // of a replica that is not ready; empty: none is known
-        bool serves_clients = false;  // all the same; it refuses only the agents
+        std::string trouble = {};   // of a replica that is not ready; empty: none is known
+        bool denies_agent = false;  // and serves its other clients
     };
     struct Hooks {
         std::function<void(const Service&)> probed;  // about once a second

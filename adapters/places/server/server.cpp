@@ -226,14 +226,14 @@ class Server {
     void probed(const AgentKeeper::Service& service) {
         serves_ = service.voter != MemberId{};
         replication_.note_voter(service.voter);
-        // A start that has not ended keeps every reload waiting, also the one that would help.
         if (std::exchange(agent_trouble_, service.trouble) != service.trouble &&
             !service.trouble.empty()) {
-            notify_systemd((service.serves_clients ? "READY=1\nSTATUS=" : "STATUS=") +
-                           service.trouble.substr(0, service.trouble.find('\n')) +
+            notify_systemd("STATUS=" + service.trouble.substr(0, service.trouble.find('\n')) +
                            "; see quorate status");
             voters_ = 0;
         }
+        // A start that has not ended keeps every reload waiting, also one with a new password.
+        if (service.denies_agent) notify_systemd("READY=1");
         if (!serves_ || service.voters == 0 ||
             std::exchange(voters_, service.voters) == service.voters)
             return;
