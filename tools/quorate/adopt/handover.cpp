@@ -72,9 +72,13 @@ class MemberHandover {
             process->start.access = request_.access;
             if (auto etcd = agent::OwnersEtcd::of(process->start)) etcd_ = std::move(*etcd);
         }
+        read_noted_start();
+        return request_.goal == Manager::owner ? check_way_back() : Result<void>();
+    }
+
+    void read_noted_start() {
         if (auto noted = agent::read_owners_etcd(layout_); noted && *noted)
             etcd_ = std::move(**noted);
-        return request_.goal == Manager::owner ? check_way_back() : Result<void>();
     }
 
     Result<void> prepare_with(const AdoptionPlan& plan) {
@@ -192,6 +196,8 @@ class MemberHandover {
         const UnitState unit = QUORATE_TRY(unit_.state());
         facts_.configured = unit.configured;
         facts_.running = unit.running;
+        // The command may have begun between the end of the owner's etcd and the first start.
+        if (!etcd_) read_noted_start();
         now_ = ask_members();
         const bool is_the_former = facts_.has_restarted && unit.running != unit.configured;
         // A member that refuses this command serves its other clients.
