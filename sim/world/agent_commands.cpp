@@ -212,6 +212,13 @@ void Agent::store_answered(consensus::RequestEnded ended) {
     if (std::holds_alternative<Done>(ended.outcome) &&
         std::holds_alternative<AcquireLease>(waiting.command.body))
         return lease_granted(waiting, world_.servers.of(self_).state()->lease.fence);
+    // A conflict comes with the record that is there [adapters/agent/outbox.cpp]. Each record has
+    // been shown, so that is news only to an agent that takes the store for behind.
+    if (const auto* refusal = std::get_if<Refused>(&ended.outcome);
+        refusal != nullptr && refusal->refusal == Refusal::conflict &&
+        std::holds_alternative<WriteRecord>(waiting.command.body) && state().facts.record_there)
+        if (const consensus::SharedState* shared = world_.servers.of(self_).state())
+            post(RecordSeen{shared->record, {}});
     answer(waiting, std::move(ended.outcome));
 }
 
