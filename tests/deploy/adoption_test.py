@@ -559,6 +559,10 @@ class PlainCluster(WithOwnersEtcd):
             killed(server, apply)
             if draws.random() < 0.3:
                 give_back(server)
+                # The record may have the claim of a command that wrote no file, as undo says.
+                if adopted and f"pg_{server.name}" in adopted[0].must("quorate server list"):
+                    server.must(apply)
+                    give_back(server)
                 continue
             server.must(apply)
             adopted.append(server)

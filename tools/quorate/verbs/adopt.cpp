@@ -118,7 +118,10 @@ Result<HandoverRequest> request_to_apply(const AdoptArguments& arguments, const 
 
 Result<HandoverRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
     if (!present(unit.drop_in()) && !present(home_at(arguments.dir).adopted_members()))
-        return refused("is not adopted, so there is nothing to undo", unit.name());
+        return refused(
+            "is not adopted, so there is nothing to undo; if quorate server list has it on another "
+            "machine, repeat the quorate adopt apply that was interrupted, and undo that",
+            unit.name());
     return HandoverRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
 }
 
