@@ -243,6 +243,7 @@ void Owner::restart(std::uint8_t o) {
 void Owner::give_back(std::uint8_t o) {
     // systemctl returns only when the processes of the unit have ended.
     if (world_.agents[o]->alive()) return;
+    units_[o].restarted.reset();
     if (server_with_id(world_.servers.newest(), units_[o].id)) {
         ask(o, VolumeClaim::foreign);
         if (units_[o].command->facts.has_failed) kill_command(o);
@@ -254,7 +255,6 @@ void Owner::give_back(std::uint8_t o) {
     world_.oracles.journal_lost(o);
     world_.set_journal_aside(o);
     units_[o].id = {};
-    units_[o].restarted.reset();
     kill_command(o);
 }
 
