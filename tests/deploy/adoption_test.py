@@ -41,7 +41,7 @@ etcdctl lease keep-alive $(cat lease) >/dev/null &
 etcdctl watch --rev 1 --prefix w/ >watched &
 for n in $(seq 1000000); do
     [ -e stop ] && touch stopped && wait
-    etcdctl --command-timeout 1s put w/$n x >/dev/null && echo w/$n $(date +%s.%N) >>acknowledged || true
+    etcdctl --command-timeout 1s put w/$n x >/dev/null && echo w/$n $(date +%s.%N) >>acknowledged || true # a restart may fail it
     sleep 0.05
 done
 """
@@ -189,7 +189,7 @@ class WithOwnersEtcd(WithMachines):
     def assert_refused(self, server, command, text):
         # An agent that runs writes to its directory all the time.
         files = f"find /etc $(test -e {DROP_IN} || echo /var/lib/quorate) -type f -printf '%p %T@\\n' 2>&1 | sort;" \
-                "pgrep --exact etcd || true"
+                "pgrep --exact etcd || true # none may run"
         before = server.must(files)
         done = server.attempt(command)
         self.assertEqual((done.returncode, done.stderr.count("\n")), (5, 1), done.stdout + done.stderr)
