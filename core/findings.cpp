@@ -357,7 +357,9 @@ std::optional<Finding> of_adoption(const Facts& facts) {
                    {},
                    adoption_progress(*facts.record) + " members are adopted",
                    "replaces no member, and frees no space, until all are",
-                   {"on the machine of " + names + ", run", StepAction{ActionKind::plan_adoption}}};
+                   {facts.settings.home.empty() ? "on the machine of " + names + ", run"
+                                                : "wait until Kubernetes has replaced " + names,
+                    StepAction{ActionKind::plan_adoption}}};
 }
 
 std::optional<Finding> of_cluster(const State& state) {

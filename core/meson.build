@@ -20,6 +20,7 @@ core_rules = static_library('core_rules',
   'rules/backup/health.cpp', 'rules/backup/partial_restore.cpp', 'rules/backup/authentication.cpp',
   'rules/backup/results.cpp', 'rules/backup/salvage_ranking.cpp',
   'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/handover.cpp',
+  'rules/takeover.cpp',
   include_directories: root, link_with: core_facts,
   override_options: together, cpp_args: ['-fno-exceptions', together_args])
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',

@@ -17,7 +17,7 @@ sim_lib = static_library('sim',
   'world/beats.cpp', 'world/checks.cpp', 'world/claims.cpp', 'world/cluster.cpp', 'world/names.cpp',
   'world/versions.cpp', 'xv/model.cpp', 'xv/scenario.cpp', 'xv/stage.cpp', 'xv/tokens.cpp',
   'migration/kine_table.cpp', 'migration/life.cpp', 'backup/life.cpp',
-  'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp', 'world/owner.cpp',
+  'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp', 'world/owner.cpp', 'world/owner_pods.cpp',
   include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine, core_consensus],
   override_options: together, cpp_args: together_args)
 

@@ -22,7 +22,7 @@ bool new_learners_differ(const State& state) {
 }
 bool membership_is_not_ours(const State& state) {
     return state.lease.phase != LeasePhase::holding || !list_is_evidence(state) ||
-           state.change.phase != ChangePhase::idle;
+           state.change.phase != ChangePhase::idle || is_adopting(state.facts.record);
 }
 bool accused_member_is_left(const State& state) {
     const std::vector<MemberId> ids = accused(state.facts);

@@ -144,7 +144,7 @@ struct Cause {
 Cause cause_of_loss(const State& state) {
     if (is_adopting(state.facts.record))
         return {"quorum is lost, and no cluster is rebuilt before all its members are adopted",
-                {"bring the lost members back; or, to repair etcd as before, run on each machine",
+                {"bring the lost members back; or, to repair etcd as before, undo each adoption",
                  StepAction{ActionKind::undo_adoption}}};
     const auto plan = recovery_plan(state);
     if (const auto member = plan ? std::nullopt : member_scaled_away(state.facts))

@@ -21,8 +21,9 @@ bool one_that_stays_serves(const Facts& facts) {
 bool is_eligible(const State& state) {
     const Facts& facts = state.facts;
     const bool leaves = departing(facts) ? one_that_stays_serves(facts) : facts.stop_requested;
-    return facts.halted_because.empty() && !leaves && serves(facts, facts.settings.self) &&
-           state.replica.phase == ReplicaPhase::serving;
+    const bool is_voter =
+        serves(facts, facts.settings.self) && state.replica.phase == ReplicaPhase::serving;
+    return facts.halted_because.empty() && !leaves && (is_voter || must_admit_itself(facts));
 }
 
 // The agent beside the leader asks first, then the others by ordinal. If two asked at once, they

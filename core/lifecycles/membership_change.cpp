@@ -180,6 +180,7 @@ bool addition_waits(const State& state) { return is_unlisted(state) && pause_las
 bool learner_is_in_the_way(const State& state) {
     const auto& desired = state.facts.desired;
     if (desired && desired->removes(state.change.ordinal)) return true;
+    if (is_adopting(state.facts.record)) return false;  // no voter is removed then
     const MemberState* learner = state.members.find(state.change.member_id);
     if (learner == nullptr || learner->phase != MemberPhase::joining) return false;
     return std::any_of(state.members.begin(), state.members.end(), [&](const auto& member) {

@@ -365,6 +365,9 @@ void rebuild(const State& state, ReplicaTurn& turn) {
 void open_epoch(const State& state, ReplicaTurn& turn) {
     write(state, turn, with_new_epoch(state.facts));
 }
+void record_removal(const State& state, ReplicaTurn& turn) {
+    write(state, turn, with_expelled(state.facts, state.facts.settings.self));
+}
 void take_order_back(const State& state, ReplicaTurn& turn) {
     write(state, turn, without_rebuild(state.facts));
 }
@@ -422,6 +425,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     found<VolumeVerdict::ask_admission,    ask_admission>(awaiting_admission),
     found<VolumeVerdict::withdraw_request, withdraw_request>(examining),
     found<VolumeVerdict::open_epoch,       open_epoch>(examining),
+    found<VolumeVerdict::record_removal,   record_removal>(examining),
 
     // id  while               when                           do                   then                because
     {R30,  gathering,          agent_is_to_stop,              start_over,          examining,          "the agent was asked to stop"},

@@ -65,7 +65,7 @@ bool all_members_serve(const State& state) {
 bool cluster_is_unsettled(const State& state) {
     return state.cluster.phase != ClusterPhase::steady || state.change.phase != ChangePhase::idle ||
            content_is_doubted(state.facts) || !all_members_serve(state) ||
-           state.now < state.space.retry_at;
+           is_adopting(state.facts.record) || state.now < state.space.retry_at;
 }
 bool may_compact(const State& state) {
     return !lease_is_gone(state) && !cluster_is_unsettled(state);

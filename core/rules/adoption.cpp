@@ -1,5 +1,6 @@
 #include "core/rules/adoption.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/facts/evidence.hpp"
@@ -46,12 +47,20 @@ std::vector<Ordinal> unadopted_replicas(const ClusterRecord& record) {
     return replicas;
 }
 
+std::string as_token(std::uint64_t hash) {
+    constexpr std::uint64_t twelfth_digit = 1ULL << 44;
+    return hex(MemberId{hash >> 16 | twelfth_digit});
+}
+
 std::string adoption_progress(const ClusterRecord& record) {
-    std::size_t members = 0;
-    for (const auto& [replica, entry] : record.replicas)
-        if (entry.member_id.value != 0) ++members;
-    return std::to_string(members - unadopted_replicas(record).size()) + " of " +
-           std::to_string(members);
+    const auto in_state = [&](VolumeClaim claim) {
+        return static_cast<std::size_t>(std::ranges::count_if(
+            record.replicas, [&](const auto& replica) { return replica.second.claim == claim; }));
+    };
+    const std::size_t adopted = in_state(VolumeClaim::holding);
+    return std::to_string(adopted) + " of " +
+           std::to_string(adopted + in_state(VolumeClaim::wants_admission) +
+                          unadopted_replicas(record).size());
 }
 
 }  // namespace quorate

@@ -1,6 +1,7 @@
 // Adoption: Quorate takes over a running etcd from its owner's manager, one member after the other,
-// and copies nothing. Until the last member is adopted, no agent changes the membership, moves data
-// or compacts (S27): the members without an agent could not follow.
+// and copies nothing. Until the last member is adopted, no agent removes a voter, moves a member's
+// data or compacts (S27): the members without an agent could not follow. Only a replica whose
+// member the former manager has removed joins again.
 #pragma once
 
 #include <string>
@@ -28,6 +29,9 @@ bool holds_its_member(const ClusterRecord& record, Ordinal replica, const DiskRe
 
 // The replicas that are not adopted, ascending.
 std::vector<Ordinal> unadopted_replicas(const ClusterRecord& record);
+
+// Twelve hex digits of a hash, for a person to copy.
+std::string as_token(std::uint64_t hash);
 
 // "1 of 3"
 std::string adoption_progress(const ClusterRecord& record);

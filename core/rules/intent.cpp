@@ -92,6 +92,35 @@ Version oldest_answering(const Facts& facts) {
 
 bool asks(const ReplicaEntry& entry) { return entry.claim == VolumeClaim::wants_admission; }
 
+// S27: the only work during an adoption is a replica that has no member, or only a learner.
+bool is_rejoining(const Facts& facts, Ordinal ordinal, const ReplicaEntry& entry) {
+    if (!facts.desired->includes(ordinal)) return false;
+    if (asks(entry)) return entry.member_id.value == 0;
+    if (entry.claim != VolumeClaim::holding || entry.initial_cluster.empty()) return false;
+    const ProbeFact* probe = facts.probes.find(ordinal);
+    const MemberList* list = newest_list(facts);
+    const ListedMember* listed = list == nullptr ? nullptr : find_member(*list, entry.member_id);
+    if (probe != nullptr && probe->status.answers) return probe->status.learner;
+    return listed == nullptr ? entry.high_water == LogPosition{} : listed->learner;
+}
+
+// No voter counts as failed, and the entries of members without an agent are left alone. nullopt:
+// the list has a member that only its owner can explain.
+std::optional<PlanView> while_adopting(PlanView view, const ClusterRecord& record) {
+    const auto is_foreign = [&](Ordinal ordinal) {
+        const ReplicaEntry* entry = record.replicas.find(ordinal);
+        return entry == nullptr || is_unadopted(entry->claim);
+    };
+    for (PlannedMember& member : view.members) {
+        if (!member.ordinal || !view.desired.includes(*member.ordinal)) return std::nullopt;
+        if (member.learner && is_foreign(*member.ordinal)) return std::nullopt;
+        if (!member.learner && member.health == MemberHealth::failed)
+            member.health = MemberHealth::quiet;
+    }
+    std::erase_if(view.expelling, is_foreign);
+    return view;
+}
+
 bool founder_is_unrecorded(const ClusterRecord& record, Ordinal ordinal,
                            const ReplicaEntry& entry) {
     return entry.member_id.value == 0 && entry.claim == VolumeClaim::holding &&
@@ -227,7 +256,6 @@ std::optional<PlanView> plan_view(const State& state) {
     const Facts& facts = state.facts;
     if (!list_is_evidence(state) || !facts.desired || facts.desired->is_paused())
         return std::nullopt;
-    if (is_adopting(facts.record)) return std::nullopt;
     PlanView view;
     view.desired = *facts.desired;
     view.version = oldest_answering(facts);
@@ -245,7 +273,15 @@ std::optional<PlanView> plan_view(const State& state) {
         if (asks(entry) && entry.member_id.value == 0 && !content_is_undecided(facts))
             view.asking.push_back(ordinal);
     }
+    if (is_adopting(facts.record)) return while_adopting(std::move(view), *facts.record);
     return view;
+}
+
+bool must_admit_itself(const Facts& facts) {
+    const ReplicaEntry* entry = own_entry(facts);
+    return is_adopting(facts.record) && entry != nullptr && facts.desired &&
+           !is_unadopted(entry->claim) && some_member_serves(facts) &&
+           (entry->member_id.value == 0 || !entry->initial_cluster.empty());
 }
 
 bool work_is_visible(const State& state) {
@@ -253,7 +289,10 @@ bool work_is_visible(const State& state) {
     if (!facts.record || facts.record->stage != RecordStage::formed || facts.record->rebuild)
         return false;
     if (!facts.desired || facts.desired->is_paused() || !some_member_serves(facts)) return false;
-    if (is_adopting(facts.record)) return false;
+    if (is_adopting(facts.record))
+        return std::ranges::any_of(facts.record->replicas, [&](const auto& replica) {
+            return is_rejoining(facts, replica.first, replica.second);
+        });
     for (const auto& [ordinal, entry] : facts.record->replicas) {
         if (founder_is_unrecorded(*facts.record, ordinal, entry) && !asks(entry)) continue;
         if (entry_needs_lease(facts, ordinal, entry)) return true;

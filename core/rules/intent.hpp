@@ -37,6 +37,10 @@ bool admission_is_known(const State& state);
 // The planner's input; nullopt: there is no linearizable member list, or no replica is desired.
 std::optional<PlanView> plan_view(const State& state);
 
+// The other members may have no agent yet, so this agent may hold the lease although its own member
+// was removed, or is a learner (core/rules/takeover.hpp).
+bool must_admit_itself(const Facts& facts);
+
 // There is work for an agent with the lease, as far as one without it can see.
 bool work_is_visible(const State& state);
 

@@ -175,11 +175,15 @@ bool own_entry_is_outdated(const State& state) {
            state.now >= state.replica.written_at + facts.settings.policy.high_water_period;
 }
 
+// On a machine, `foreign` means that this member is given back. In Kubernetes, where a record has a
+// home, it means that the record went back to before this pod's takeover.
 bool adoption_is_unrecorded(const Facts& facts) {
     const ReplicaEntry* entry = own_entry(facts);
     const MemberStatus* status = own_status(facts);
-    return entry != nullptr && entry->claim == VolumeClaim::adopting && facts.etcd_running &&
-           status != nullptr && status->serves && status->member_id == entry->member_id;
+    if (entry == nullptr || !facts.etcd_running || status == nullptr) return false;
+    const bool is_due = entry->claim == VolumeClaim::adopting ||
+                        (entry->claim == VolumeClaim::foreign && !facts.record->home.empty());
+    return is_due && status->serves && status->member_id == entry->member_id;
 }
 
 ClusterRecord with_adopted_member(const State& state) {

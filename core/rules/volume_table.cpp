@@ -231,6 +231,14 @@ bool is_condemned(const State& state) { return state.replica.condemned && has_da
 bool only_copy_is_condemned(const State& state) {
     return is_condemned(state) && is_sole_member(state.facts);
 }
+// The hook of the former manager may take effect after the pod has read the member list. Only in
+// Kubernetes, where a record has a home, can an agent then admit itself.
+bool removal_is_unrecorded(const State& state) {
+    const Facts& facts = state.facts;
+    const ReplicaEntry* entry = own_entry(facts);
+    return is_condemned(state) && etcd_was_removed(facts) && entry != nullptr &&
+           is_unadopted(entry->claim) && !facts.record->home.empty();
+}
 // Its etcd said so, or the record no longer gives this replica an identity.
 bool member_was_removed(const Case& volume) {
     if (is_condemned(volume)) return etcd_was_removed(volume.state().facts);
@@ -375,6 +383,9 @@ bool was_rebuilt_since(const State& state) {
     const ClusterRecord record = with_new_epoch(facts);
     return !discontinuity(
         {facts.settings.self, *facts.disk, record, remembered_position(facts), facts.stamped});
+}
+bool removal_cannot_be_recorded(const State& state) {
+    return removal_is_unrecorded(state) && !may_write(state);
 }
 bool epoch_cannot_be_opened(const State& state) {
     return was_rebuilt_since(state) && !may_write(state);
@@ -534,6 +545,8 @@ constexpr std::array table{
     waits<epoch_cannot_be_opened>          ("the record cannot be written right now"),
     row  <was_rebuilt_since>               (X34, open_epoch, "the record predates the rebuild of this volume; writes the new epoch to the record"),
 
+    waits<removal_cannot_be_recorded>      ("the record cannot be written right now"),
+    row  <removal_is_unrecorded>           (X40, record_removal, "the former manager has removed this member; writes that to the record"),
     parks<only_copy_is_condemned>          (X16, "etcd rejects the data on the only member's volume; the data was left in place", restore_last_copy, name_so_far),
     row  <member_was_removed>              (X17, set_aside, "the record lists no member for this data, or etcd reports that the member was removed; sets the data aside", how_it_was_removed),
     row  <is_condemned>                    (X19, set_aside, "etcd rejects this data; sets it aside", name_of_refusal),
@@ -577,7 +590,13 @@ bool setting_aside_keeps_failing(const State& state) {
     return others_serve(state) && state.now < may_set_aside_at(state);
 }
 Words why_not_set_aside(const State& state) { return {.detail = state.facts.not_set_aside.why}; }
-bool adoption_is_unfinished(const State& state) { return is_adopting(state.facts.record); }
+// A member that its former manager has removed can only join again.
+bool adoption_is_unfinished(const State& state) {
+    const ReplicaEntry* entry = own_entry(state.facts);
+    const bool was_removed =
+        entry != nullptr && !is_unadopted(entry->claim) && entry->member_id.value == 0;
+    return is_adopting(state.facts.record) && !was_removed;
+}
 Words why_unusable(const State& state) {
     if (!has_data(state.facts)) return {.detail = "it is empty"};
     if (!state.replica.condemned) return discontinuity_in_full(state);
@@ -586,7 +605,7 @@ Words why_unusable(const State& state) {
 // clang-format off
 constexpr std::array instead_of_setting_aside{
     parks<adoption_is_unfinished> (X39, "this volume does not hold its member's data, and no member is replaced before all are adopted; the data was left in place",
-                                        {"to repair the member as before, give it back to its unit", ActionKind::undo_adoption}, why_unusable),
+                                        {"to repair the member as before, undo its adoption", ActionKind::undo_adoption}, why_unusable),
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
     waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),

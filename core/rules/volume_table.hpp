@@ -28,6 +28,7 @@ enum class VolumeVerdict : std::uint8_t {
     ask_admission,     // ask to be added as a learner
     withdraw_request,  // it holds its data again: take the request to be added back
     open_epoch,        // it was rebuilt after the record was written: open its epoch in the record
+    record_removal,    // its former manager has removed its member: write that to the record
 };
 
 struct VolumeFinding {

@@ -47,11 +47,21 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
 
 // S27, by the record that the agent knows. A member may be given back at any moment.
 void Oracles::check_restraint(std::uint8_t agent, const Command& command) {
-    if (!is_adopting(world_.agents[agent]->state().facts.record)) return;
+    const std::optional<ClusterRecord>& record = world_.agents[agent]->state().facts.record;
+    if (!is_adopting(record)) return;
+    const auto rejoins = [](const auto& replica) {
+        return replica.second.claim == VolumeClaim::wants_admission ||
+               !replica.second.initial_cluster.empty();
+    };
+    const ReplicaEntry* own = record->replicas.find(Ordinal{agent});
     const CommandBody& body = command.body;
-    if (std::holds_alternative<SetAsideData>(body) || std::holds_alternative<RebuildEtcd>(body) ||
-        std::holds_alternative<InstallData>(body) || std::holds_alternative<AcquireLease>(body) ||
-        std::holds_alternative<Compact>(body))
+    const auto* compact = std::get_if<Compact>(&body);
+    if ((std::holds_alternative<SetAsideData>(body) && own != nullptr &&
+         own->member_id.value != 0) ||
+        (std::holds_alternative<AcquireLease>(body) &&
+         std::ranges::none_of(record->replicas, rejoins)) ||
+        std::holds_alternative<RebuildEtcd>(body) || std::holds_alternative<InstallData>(body) ||
+        (compact != nullptr && compact->at != Revision{}))
         report("S27", name(Ordinal{agent}) + " issues " + name_of(body) +
                           " although not all members are adopted");
 }
@@ -206,6 +216,20 @@ void Oracles::defragmenting(std::uint8_t o) {
     }
 }
 
+// The commands by which a replica joins. A learner that does not catch up is removed again.
+static bool only_admits(const World& world, const Command& command) {
+    const CommandBody& body = command.body;
+    if (const auto* remove = std::get_if<RemoveMember>(&body)) {
+        const auto leader = world.cluster.able_leader();
+        return !leader ||
+               std::ranges::none_of(world.cluster.process(*leader).conf, [&](auto& view) {
+                   return view.id == remove->member_id && !view.learner;
+               });
+    }
+    return std::holds_alternative<AddLearner>(body) || std::holds_alternative<Compact>(body) ||
+           std::holds_alternative<PromoteMember>(body);
+}
+
 // S11: an agent that changes the cluster holds the lease at this instant. S12: it knows the current
 // members. S13: no accused member is still in the cluster when its alarm is disarmed.
 void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) {
@@ -213,7 +237,7 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     if (!world_.store.holds(agent, fence, world_.kernel.now))
         report("S11", name(Ordinal{agent}) +
                           " changes the cluster without authority: " + name_of(command.body));
-    if (is_adopting(world_.store.record) && !record_was_changed_)
+    if (is_adopting(world_.store.record) && !record_was_changed_ && !only_admits(world_, command))
         report("S27", name(Ordinal{agent}) + " sends " + name_of(command.body) +
                           " although not all members are adopted");
     if (std::holds_alternative<RemoveMember>(command.body) ||

@@ -125,6 +125,8 @@ class Runner {
             config_.begins_with_data = true;
         } else if (what == "begin" && value == "adoption") {
             config_.adopts = true;
+        } else if (what == "hook" && value == "removes") {
+            config_.owner_removes = true;
         } else if (what == "place" && value == "servers") {
             config_.place = PlaceKind::servers;
         } else if (what == "grace" && parse_span(value)) {
@@ -176,6 +178,8 @@ class Runner {
             return release(words);
         } else if (verb == "take-over" && !world_->has_host()) {
             return world_->servers.take_over() ? "" : "no agent misses a majority";
+        } else if (verb == "adopt" && config_.adopts && world_->has_host()) {
+            return world_->owner.upgrade_chart() ? "" : "the plan refuses";
         } else if ((verb == "adopt" || verb == "undo") && config_.adopts && replica(words, 1)) {
             const Manager goal = verb == "adopt" ? Manager::quorate : Manager::owner;
             return world_->owner.run_command(*replica(words, 1), goal) ? "" : "the command refuses";

@@ -318,6 +318,8 @@ Tape draw_tape(const TapeOptions& options) {
     tape.seed = options.seed;
     tape.place = options.place;
     tape.adopts = options.adopts;
+    tape.owner_removes =
+        tape.adopts && tape.place == PlaceKind::pods && scramble(options.seed) / 32 % 2 == 0;
     tape.replicas = sizes[draws.below(std::size(sizes))];
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
@@ -338,6 +340,7 @@ Config config_of(const Tape& tape) {
     config.seed = tape.seed;
     config.place = tape.place;
     config.adopts = tape.adopts;
+    config.owner_removes = tape.owner_removes;
     config.owner_habit = OwnerHabit::tries;
     config.desired = Desired{tape.replicas, tape.policy};
     config.version = tape.version;
@@ -356,7 +359,8 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << "\nvolumes " << (tape.volumes == Retention::retain ? "retain" : "delete")
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
-         << (tape.adopts ? "\nbegin adoption" : "") << "\nreplicas " << tape.replicas
+         << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
+         << "\nreplicas " << tape.replicas
          << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
         text << "at ";
@@ -401,6 +405,8 @@ class Reader {
             tape_.place = PlaceKind::servers;
         else if (words[0] == "begin" && value == "adoption")
             tape_.adopts = true;
+        else if (words[0] == "hook" && value == "removes")
+            tape_.owner_removes = true;
         else if (words[0] == "replicas") {
             tape_.replicas = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
             const bool ordered = words.size() > 2 && words[2] == "ordered";

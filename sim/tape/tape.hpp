@@ -24,6 +24,7 @@ struct Tape {
     bool backs_up = false;  // continuously
     bool compacts = true;   // Policy::compacts
     bool adopts = false;    // Config::adopts, by a person who tries at random
+    bool owner_removes = false;
     Span faults_end;
     bool approves = true;           // an operator approves the rebuild of a parked cluster
     std::vector<Episode> episodes;  // by time; first those that wait for a command
@@ -38,7 +39,7 @@ struct TapeOptions {
     std::vector<Fault> faults;       // empty: all may be drawn
     bool grows = false;  // a client that never compacts writes in every life, not in a fifth
     PlaceKind place = PlaceKind::pods;
-    bool adopts = false;  // only on servers
+    bool adopts = false;
 };
 Tape draw_tape(const TapeOptions& options);
 

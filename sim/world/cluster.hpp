@@ -160,6 +160,7 @@ class Cluster : private Footing {
 
     // Installs another release for this replica. A running etcd is not affected.
     void install(std::uint8_t ordinal, Version version) { binaries_[ordinal] = version; }
+    Version installed(std::uint8_t ordinal) const { return binaries_[ordinal]; }
     Version binary(std::uint8_t ordinal) const { return binaries_[ordinal]; }
     // etcdctl downgrade enable: the leader lowers the cluster version. False: `to` is not the minor
     // release before it.

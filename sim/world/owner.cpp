@@ -28,12 +28,17 @@ void Owner::begin() {
     }
 }
 
-bool Owner::starts_unit(std::uint8_t o) {
-    units_[o].started = units_[o].configured;
-    return units_[o].started == Manager::owner;
+bool Owner::starts_unit(std::uint8_t o, bool pod_is_new) {
+    Unit& unit = units_[o];
+    if (pod_is_new || !world_.has_host()) unit.started = unit.configured;
+    unit.takes_over = world_.config.adopts && world_.has_host() &&
+                      unit.started == Manager::quorate &&
+                      world_.cluster.process(o).life == Life::down;
+    return unit.started == Manager::owner || unit.takes_over;
 }
 
 void Owner::tick() {
+    if (world_.has_host()) return tick_pods();
     for (std::uint8_t o = 0; o < world_.config.desired.replicas; ++o) {
         Unit& unit = units_[o];
         keep_etcd_running(o);
@@ -103,6 +108,7 @@ bool Owner::another_stays_adopted(std::uint8_t o) const {
 }
 
 bool Owner::has_members() const {
+    if (has_finished_) return is_adopting(world_.store.record);
     for (std::uint8_t o = 0; world_.config.adopts && o < world_.config.desired.replicas; ++o)
         if (!is_adopted(o)) return true;
     return false;
@@ -264,15 +270,18 @@ std::string Owner::obstacle() const {
         const MemberStatus status = world_.cluster.status(o);
         if (world_.oracles.has_lost(o) || data == nullptr || data->changed != 0)
             return "a member has lost data";
+        if (units_[o].is_refused) return "a pod refuses to take its member over";
         if (units_[o].is_stopped) return "a member was given back without its data";
         if (status.alarm_corrupt || status.alarm_nospace) return "an alarm stands";
     }
-    if (const auto leader = world_.cluster.able_leader()) {
+    if (const auto leader = world_.cluster.able_leader(); leader && !world_.has_host()) {
         const std::vector<View>& members = world_.cluster.process(*leader).conf;
         if (std::ranges::count(members, false, &View::learner) != world_.config.desired.replicas)
             return "a member was given back in the middle of a repair";
     }
-    if (world_.by_hand_at != Instant{}) return "a person has changed the membership";
+    if (world_.faults.ever_took(Fault::remove_by_hand) ||
+        world_.faults.ever_took(Fault::add_by_hand))
+        return "a person has changed the membership";
     if (has_record_ && world_.servers.has_lost_its_quorum()) return "the record is lost";
     return {};
 }

@@ -1,6 +1,7 @@
 // The owner of an etcd that runs before Quorate does: a manager that starts each member without an
 // agent, and a person who runs `quorate adopt` on the machines. The command's steps are those of
 // the product (core/rules/handover.hpp). It acts on what it saw one tick ago, as a real one does.
+// In pods the person upgrades the chart instead (owner_pods.cpp).
 #pragma once
 
 #include <array>
@@ -9,6 +10,7 @@
 
 #include "core/consensus/change.hpp"
 #include "core/rules/handover.hpp"
+#include "core/rules/takeover.hpp"
 #include "sim/world/network.hpp"
 #include "sim/world/parts.hpp"
 
@@ -27,8 +29,13 @@ class Owner : private PartOfWorld {
 
     void begin();  // the manager runs every desired replica
     void tick();
-    // A machine has started its unit. True: that runs etcd alone, and no agent starts.
-    bool starts_unit(std::uint8_t o);
+    // A machine has started its unit, or a pod its container. True: no agent starts, or not yet.
+    bool starts_unit(std::uint8_t o, bool pod_is_new);
+
+    bool upgrade_chart();                 // false: the plan refuses, or it is done already
+    bool runs_pod(std::uint8_t o) const;  // the pod exists, and has the owner's template
+    bool pod_is_outdated(std::uint8_t o) const;
+    void pod_ends(std::uint8_t o);
 
     // False: the command refuses, or one runs there already.
     bool run_command(std::uint8_t o, Manager goal);
@@ -55,8 +62,15 @@ class Owner : private PartOfWorld {
         std::optional<std::uint64_t> restarted;
         consensus::ServerId id;
         std::optional<Command> command;
+        // Only in pods.
+        bool takes_over = false;
+        bool is_refused = false;
+        std::optional<WriteRecord> write;
     };
 
+    void tick_pods();
+    TakeoverFacts takeover_facts(std::uint8_t o) const;
+    void take_over(std::uint8_t o);
     void keep_etcd_running(std::uint8_t o);
     void act_by_habit(std::uint8_t o);
     bool another_stays_adopted(std::uint8_t o) const;
@@ -72,6 +86,8 @@ class Owner : private PartOfWorld {
 
     std::array<Unit, Network::size> units_;
     bool has_record_ = false;
+    std::string token_;  // in the chart's values
+    bool has_finished_ = false;
 };
 
 }  // namespace quorate::sim

@@ -37,20 +37,22 @@ void World::start_pod(std::uint8_t o, Span after) {
 
 void World::pod_starts(std::uint8_t o) {
     Pod& pod = pods[o];
-    if (!std::exchange(pod.ran, true)) address_changed(o);
+    const bool is_new = !std::exchange(pod.ran, true);
+    if (is_new) address_changed(o);
     pod.started_at = kernel.now;
     if (pod.shadowed) {
         faults.felt(Fault::force_delete);
         return restart_container(o);  // the lock is taken
     }
     pod.phase = Pod::Phase::running;
-    if (!owner.starts_unit(o)) agents[o]->start();
+    if (!owner.starts_unit(o, is_new)) agents[o]->start();
 }
 
 void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
     Pod& pod = pods[o];
     if (pod.phase == Pod::Phase::terminating || pod.phase == Pod::Phase::absent) return;
     const bool runs = agents[o]->alive() && !pod.shadowed;
+    owner.pod_ends(o);
     ++pod.incarnation;
     pod.phase = Pod::Phase::terminating;
     if (!runs) {
@@ -112,14 +114,15 @@ void World::reconcile() {
     disrupt();
     Desired desired = store.desired;
     if (!has_host()) desired.policy = PodManagement::parallel;  // machines do not wait for others
-    const bool asks_readiness = desired.policy == PodManagement::ordered || host.rolling;
+    const bool asks_readiness =
+        desired.policy == PodManagement::ordered || host.rolling || config.adopts;
     ObservedPods observed{};
     for (std::uint8_t o = 0; o < size; ++o) {
         const Pod& pod = pods[o];
         if (pod.phase == Pod::Phase::absent) continue;
         observed[o] = {true, pod.phase == Pod::Phase::terminating,
                        pod.phase == Pod::Phase::running && asks_readiness && ready(o),
-                       pod.outdated};
+                       pod.outdated || owner.pod_is_outdated(o)};
     }
     const PodActions actions = reconcile_statefulset(desired, observed);
     for (std::uint8_t o = 0; o < size; ++o) {
@@ -146,6 +149,7 @@ void World::roll_out() {
 
 bool World::scale(std::uint32_t replicas) {
     if (!has_host()) return servers.scale(replicas);
+    if (owner.has_members()) return false;  // the owner's manager is not modelled for that
     store.desired.replicas = replicas;
     store_changed();
     reconcile();
@@ -252,6 +256,9 @@ void World::hold(std::uint8_t o, bool held) {
 // OrderedReady creates a missing pod only when the agents of all pods before it report ready. While
 // the process of a force-deleted pod still runs, the host asks the new pod, which cannot start.
 bool World::ready(std::uint8_t o) {
+    // With true answers, the owner's pods could not bring a quorum back one at a time.
+    if (owner.runs_pod(o))
+        return cluster.serves(o) || store.desired.policy == PodManagement::ordered;
     const Agent& agent = *agents[o];
     const bool truth = !pods[o].shadowed && (agent.says_ready() || agent.awaits_peers());
     const std::optional<bool> said = host.readiness[o];

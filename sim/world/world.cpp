@@ -55,12 +55,10 @@ World::World(Config given)
     store.desired = config.desired;
     if (!has_host()) {
         store.desired.policy = PodManagement::ordered;  // the first server founds alone
-        owner.habit = config.owner_habit;
-        if (config.adopts)
-            owner.begin();
-        else
-            servers.found();
+        if (!config.adopts) servers.found();
     }
+    owner.habit = config.owner_habit;
+    if (config.adopts) owner.begin();
     for (std::uint8_t o = 0; o < size; ++o) {
         agents[o].emplace(*this, o);
         volumes[o].journal.owner = o;

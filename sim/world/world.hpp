@@ -48,7 +48,8 @@ struct Config {
     Span put_period = milliseconds(500);
     bool backs_up = false;          // the agents know a store for backups
     bool begins_with_data = false;  // the cluster begins with a restore
-    bool adopts = false;            // on servers: etcd runs without Quorate at first
+    bool adopts = false;            // etcd runs without Quorate at first
+    bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
     OwnerHabit owner_habit = OwnerHabit::waits;
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;

@@ -24,15 +24,18 @@ TEST(ServerLives, KeepTheInvariantsAndSettle) {
     EXPECT_GT(takeovers, 0U);
 }
 
-TEST(ServerLives, ThatBeginWithAnAdoptionDoSoToo) {
+TEST(AdoptingLives, KeepThePromisesInPodsAndOnServers) {
     const std::uint64_t lives = test::variable("QUORATE_LONG").empty() ? 60 : 1'500;
     for (std::uint64_t seed = 1; seed <= lives; ++seed) {
         RunOptions options;
         options.seed = seed;
-        options.place = PlaceKind::servers;
         options.adopts = true;
+        const RunVerdict in_pods = run_seed(options);
+        EXPECT_TRUE(in_pods.good()) << "--adopting --seed " << seed << ": " << in_pods.what;
+        options.place = PlaceKind::servers;
         const RunVerdict verdict = run_seed(options);
-        EXPECT_TRUE(verdict.good()) << "--adopting --seed " << seed << ": " << verdict.what;
+        EXPECT_TRUE(verdict.good())
+            << "--adopting --servers --seed " << seed << ": " << verdict.what;
     }
 }
 

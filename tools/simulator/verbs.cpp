@@ -75,7 +75,7 @@ std::optional<sim::RunOptions> options_of(const Asked& asked) {
     sim::RunOptions options;
     options.seed = asked.seed;
     options.replicas = asked.replicas;
-    if (asked.servers || asked.adopts) options.place = sim::PlaceKind::servers;
+    if (asked.servers) options.place = sim::PlaceKind::servers;
     options.adopts = asked.adopts;
     options.grows = asked.grows;
     const auto no = [](const std::string& why) {
@@ -429,7 +429,7 @@ void add_sim_verbs(const Verb& program) {
         of.add_option("--faults", asked->faults, "only these faults, such as wipe,network");
         of.add_flag("--servers", asked->servers,
                     "no host keeps the record; the agents agree on it");
-        of.add_flag("--adopting", asked->adopts, "servers that take over an etcd that runs");
+        of.add_flag("--adopting", asked->adopts, "lives that take over an etcd that runs");
         of.add_flag("--growing", asked->grows, "a client that never compacts writes in every life");
     };
     const auto add_which = [&](const Verb& of) {

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.hpp"
 #include "core/base/mix.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
 
 namespace quorate::checkup {
@@ -48,52 +49,74 @@ std::optional<Finding> refusal_of_list(const std::vector<Member>& members) {
     return std::nullopt;
 }
 
-std::optional<Finding> refusal_of_releases(const AdoptionCase& input) {
-    const auto own = std::ranges::find(input.etcd.members, input.own,
-                                       [](const Member& one) { return one.listed.id; });
-    const Version running = own->status.version;
-    for (const Member& member : input.etcd.members)
-        if (minor_of(member.status.version) != minor_of(running))
+std::optional<Finding> refusal_of_releases(const std::vector<Member>& members) {
+    const Member& first = members.front();
+    for (const Member& member : members)
+        if (minor_of(member.status.version) != minor_of(first.status.version))
             return Finding{"release",
                            "member " + member.listed.name + " runs etcd " +
-                               to_text(member.status.version) + ", and this one " +
-                               to_text(running),
+                               to_text(member.status.version) + ", and " + first.listed.name + " " +
+                               to_text(first.status.version),
                            "finish the upgrade first"};
+    return std::nullopt;
+}
+
+std::optional<Finding> refusal_of_own_member(const AdoptionCase& input) {
+    const Version running = input.etcd.members.front().status.version;
     if (minor_of(input.binary) != minor_of(running))
         return Finding{"release",
                        "etcd " + to_text(running) + " runs, and its next start would run " +
                            to_text(input.binary),
                        "finish the upgrade first, or install the running release again"};
-    return std::nullopt;
-}
-
-std::optional<Finding> refusal_of_data(const AdoptionCase& input) {
     if (input.data_is_in_memory)
         return Finding{"data", "the data directory is in memory, and is lost at each boot",
                        "move it to a disk"};
     if (input.disk.member_id != input.own || !input.disk.in_use)
         return Finding{"data", "the data directory is not the one that this member runs on",
                        "correct --data-dir, and restart the member"};
-    // They are in no snapshot, and no hash compares them.
-    if (input.v2_keys != 0)
-        return Finding{"v2-keys",
-                       input.v2_keys ? "the cluster holds keys of the v2 API, which no backup has"
-                                     : "the v2 API is on, and its keys cannot be counted",
-                       "move its clients to the v3 API, and turn --enable-v2 off"};
     return std::nullopt;
 }
 
 }  // namespace
 
-std::optional<Finding> refusal_to_adopt(const AdoptionCase& input) {
-    if (auto refusal = refusal_of_list(input.etcd.members)) return refusal;
-    const Checkup checkup = judge(input.etcd);
+std::optional<Finding> refusal_of_cluster(const RunningEtcd& etcd,
+                                          std::optional<std::uint64_t> v2_keys) {
+    if (auto refusal = refusal_of_list(etcd.members)) return refusal;
+    const Checkup checkup = judge(etcd);
     if (auto refusal = first_among(checkup.findings, refusing_checks)) return refusal;
     if (auto refusal = first_among(checkup.unchecked, needed_checks)) return refusal;
-    for (const Certificate& certificate : input.etcd.certificates)
+    for (const Certificate& certificate : etcd.certificates)
         if (certificate.left < Span{}) return judge(std::vector{certificate}).front();
-    if (auto refusal = refusal_of_releases(input)) return refusal;
-    return refusal_of_data(input);
+    if (auto refusal = refusal_of_releases(etcd.members)) return refusal;
+    // They are in no snapshot, and no hash compares them.
+    if (v2_keys != 0)
+        return Finding{"v2-keys",
+                       v2_keys ? "the cluster holds keys of the v2 API, which no backup has"
+                               : "the v2 API is on, and its keys cannot be counted",
+                       "move its clients to the v3 API, and turn --enable-v2 off"};
+    return std::nullopt;
+}
+
+std::optional<Finding> refusal_to_adopt(const AdoptionCase& input) {
+    if (auto refusal = refusal_of_cluster(input.etcd, input.v2_keys)) return refusal;
+    return refusal_of_own_member(input);
+}
+
+std::optional<Finding> refusal_of_pods(const std::vector<Member>& members,
+                                       const std::vector<ReplicaAddress>& pods) {
+    for (const Member& member : members)
+        if (std::ranges::none_of(pods, [&](const ReplicaAddress& pod) {
+                return member.listed.peer_urls == std::vector{pod.peer_url};
+            }))
+            return Finding{"members",
+                           "member " + hex(member.listed.id) + " has the peer URL of no pod",
+                           "correct it with etcdctl member update, or remove the member"};
+    if (members.size() != pods.size())
+        return Finding{"members",
+                       "etcd lists " + std::to_string(members.size()) + " members for " +
+                           std::to_string(pods.size()) + " pods",
+                       "repair the pod that is no member, or lower replicaCount"};
+    return std::nullopt;
 }
 
 std::string adoption_token(const RunningEtcd& etcd) {
@@ -102,8 +125,7 @@ std::string adoption_token(const RunningEtcd& etcd) {
         mixed = mix_text(mix(mixed, member.listed.id.value), member.listed.name);
         mixed = mix_text(mix_text(mixed, member.listed.peer_urls.front()), member.client_url);
     }
-    constexpr std::uint64_t twelfth_digit = 1ULL << 44;
-    return hex(MemberId{mixed >> 16 | twelfth_digit});
+    return as_token(mixed);
 }
 
 }  // namespace quorate::checkup

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "core/model/policy.hpp"
 #include "core/rules/checkup/checkup.hpp"
 
 namespace quorate::checkup {
@@ -20,6 +21,12 @@ struct AdoptionCase {
 
 // The first reason against the adoption; nullopt: there is none.
 std::optional<Finding> refusal_to_adopt(const AdoptionCase& input);
+// The same for what does not depend on one member's machine.
+std::optional<Finding> refusal_of_cluster(const RunningEtcd& etcd,
+                                          std::optional<std::uint64_t> v2_keys);
+// The same for a StatefulSet, whose members must be exactly those of its pods.
+std::optional<Finding> refusal_of_pods(const std::vector<Member>& members,
+                                       const std::vector<ReplicaAddress>& pods);
 
 // Twelve hex digits, which change with the cluster and with its member list.
 std::string adoption_token(const RunningEtcd& etcd);

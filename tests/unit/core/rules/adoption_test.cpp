@@ -53,11 +53,12 @@ TEST(Adoption, AMemberIsAdoptedOnlyWhenItServes) {
     EXPECT_EQ("none", moved(turn_replica(state)));
 }
 
-TEST(Adoption, NoMembershipIsPlannedWhileAMemberIsForeign) {
+TEST(Adoption, NoVoterIsRemovedWhileAMemberIsForeign) {
     State state = test::state();
-    ASSERT_TRUE(plan_view(state));
+    state.members[member_id(1)].phase = MemberPhase::failed;
+    ASSERT_EQ(PlanKind::remove, plan_membership(*plan_view(state)).kind);
     make_foreign(state, 2);
-    EXPECT_FALSE(plan_view(state));
+    EXPECT_EQ(PlanKind::wait, plan_membership(*plan_view(state)).kind);
     EXPECT_EQ("2 of 3", adoption_progress(*state.facts.record));
 }
 
