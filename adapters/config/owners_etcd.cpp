@@ -243,6 +243,14 @@ std::filesystem::path OwnersEtcd::data_directory() const {
     return start_.directory / option("data-dir", option("name", "default") + ".etcd");
 }
 
+// Without a slash at its end, so that names beside it can be made from it.
+std::filesystem::path OwnersEtcd::wal_directory() const {
+    const std::filesystem::path named = path_of("wal-dir");
+    if (named.empty()) return {};
+    const std::filesystem::path wal = (named / "").lexically_normal().parent_path();
+    return wal == (data_directory() / "member" / "wal").lexically_normal() ? "" : wal;
+}
+
 std::string OwnersEtcd::client_url() const {
     return etcd::url_for_others(items_of(option("advertise-client-urls", "http://localhost:2379")));
 }
@@ -267,12 +275,6 @@ Result<void> OwnersEtcd::check_options() const {
     const std::string where = config_file_.empty() ? start_.unit : config_file_.string();
     for (const auto& [name, why] : refused_switches)
         if (is_on(name)) return refused(std::string(name) + " " + why, where);
-    if (!option("wal-dir").empty())
-        return refused(
-            "wal-dir puts the log apart from the data, where the agents cannot examine "
-            "or replace it; stop the member, move that directory to " +
-                (data_directory() / "member" / "wal").string() + ", and remove the option",
-            where);
     return {};
 }
 

@@ -48,6 +48,12 @@ struct EtcdKeys {
     std::optional<etcd::Login> login = {};
 };
 
+inline EtcdKeys with_server_name(EtcdKeys keys, const std::string& name) {
+    if (keys.client) keys.client->server_name = name;
+    if (keys.peer) keys.peer->server_name = name;
+    return keys;
+}
+
 class OwnersEtcd {
   public:
     // Refused: the configuration file or the password cannot be read.
@@ -60,6 +66,7 @@ class OwnersEtcd {
     std::string option(const std::string& name, const std::string& otherwise = "") const;
     bool is_on(const std::string& name) const;
     std::filesystem::path data_directory() const;
+    std::filesystem::path wal_directory() const;  // empty: the log is in the data directory
     std::string client_url() const;
     std::set<std::filesystem::path> certificate_files() const;  // of etcd and of the agents
 

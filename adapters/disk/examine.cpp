@@ -12,6 +12,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/identity.hpp"
+#include "adapters/disk/separate_wal.hpp"
 #include "adapters/disk/snap.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal.hpp"
@@ -312,15 +313,19 @@ Result<bool> db_in_use(const fs::path& data_directory) {
     return held;
 }
 
-Result<void> examine_etcd(const fs::path& data_directory, DiskReport& report) {
-    const Paths paths = paths_of(data_directory);
+Result<void> examine_etcd(const fs::path& data_directory, DiskReport& report, const fs::path& wal) {
+    Paths paths = paths_of(data_directory);
+    if (!wal.empty()) paths.wal = wal;
     auto in_use = QUORATE_TRY(db_in_use(data_directory));
     report.in_use = in_use;
     return in_use ? examine_running(paths, report) : examine_stopped(paths, report);
 }
 
 Result<DiskReport> examine(const Volume& volume) {
-    return guarded(volume.root, [&] { return examine_volume(volume); });
+    return guarded(volume.root, [&]() -> Result<DiskReport> {
+        QUORATE_TRY(link_separate_wal(volume));
+        return examine_volume(volume);
+    });
 }
 
 }  // namespace quorate::disk

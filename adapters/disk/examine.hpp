@@ -8,8 +8,9 @@
 
 namespace quorate::disk {
 
-// Fills what concerns etcd: shape, fault, ids and positions, in_use.
-Result<void> examine_etcd(const std::filesystem::path& data_directory, DiskReport& report);
+// Fills what concerns etcd: shape, fault, ids and positions, in_use. `wal`: etcd's --wal-dir.
+Result<void> examine_etcd(const std::filesystem::path& data_directory, DiskReport& report,
+                          const std::filesystem::path& wal = {});
 
 // Whether a process holds bbolt's lock on the db. False when there is no db.
 Result<bool> db_in_use(const std::filesystem::path& data_directory);

@@ -12,6 +12,7 @@
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/identity.hpp"
+#include "adapters/disk/separate_wal.hpp"
 
 namespace quorate::disk {
 namespace fs = std::filesystem;
@@ -119,10 +120,12 @@ void leave_identity(const Volume& volume, const fs::path& folder) {
 }
 
 Result<fs::path> set_aside_stopped(const Volume& volume, const SetAside& how) {
+    QUORATE_TRY(link_separate_wal(volume));
     if (!present(data_of(volume))) return fs::path();
     QUORATE_TRY(refuse_in_use(data_directory_of(volume)));
     QUORATE_TRY(refuse_mounts_in_data(volume));
     QUORATE_TRY(note_data_seen(volume));
+    QUORATE_TRY(gather_separate_wal(volume));
     auto moved = quorate::set_aside(etcd_of(volume), how.reason, how.at);
     if (moved && !moved->empty()) leave_identity(volume, *moved);
     return moved;
@@ -319,7 +322,8 @@ Result<void> move_prepared_in(const Volume& volume, const fs::path& prepared) {
     QUORATE_TRY(refuse_unfit(prepared));
     QUORATE_TRY(sync_tree(prepared));
     // One rename: after a crash, either all of the data is in place or none.
-    return move_durably(prepared / data.filename(), data);
+    QUORATE_TRY(move_durably(prepared / data.filename(), data));
+    return link_separate_wal(volume);
 }
 
 }  // namespace
@@ -345,6 +349,7 @@ std::vector<fs::path> links_in_data(const Volume& volume) {
     std::error_code error;
     for (const fs::path& part : parts_of(volume))
         if (fs::is_symlink(part, error)) links.push_back(part);
+    if (!separate_wal_of(volume).empty()) std::erase(links, data_of(volume) / "wal");
     return links;
 }
 

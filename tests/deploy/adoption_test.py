@@ -182,7 +182,8 @@ class WithOwnersEtcd(WithMachines):
 
     def destroy_data(self, server):
         before = self.member_ids()
-        server.must(f"rm -rf {DATA}/member; kill -KILL {server.must('pgrep --exact etcd')}")
+        # From a separate log that is whole, etcd would make its database anew.
+        server.must(f"rm -rf {DATA}/member /srv/fast/wal/*.wal; kill -KILL {server.must('pgrep --exact etcd')}")
         until("a new member", lambda: self.member_ids() - before)
         self.await_steady()
 
@@ -232,6 +233,23 @@ class Shapes(WithOwnersEtcd):
         self.assert_refused(self.a, "quorate adopt plan", "give --cacert")
         self.access = "--cacert /etc/owner/ca.crt"
         self.adopt_heal_and_undo()
+
+    def test_a_separate_wal_directory_on_3_6_also_through_a_restore(self):
+        for server in self.servers:
+            server.must("id etcd || useradd --system etcd; install -d -o etcd /srv/fast")
+        self.start_etcd("3.6", lambda one: (as_flags({**self.options_of(one), "wal-dir": "/srv/fast/wal"}), {}))
+        self.adopt_heal_and_undo()
+        self.etcdctl("put greeting hello")
+        self.adopt()
+        self.a.must("install -d -o etcd /var/lib/etcd/store; quorate snapshot create file:///var/lib/etcd/store")
+        self.etcdctl("put greeting overwritten")
+        token = systemd_test.token_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
+        self.a.must(f"quorate restore apply --token {token}")
+        self.await_steady()
+        self.undo()
+        self.assert_key_is_kept()
+        for server in self.servers:
+            server.must("ls -l /proc/$(pgrep --exact etcd)/fd | grep --quiet /srv/fast/wal/")
 
     def start_with_the_owners_ca_and_a_password(self, release):
         def files_of(server):

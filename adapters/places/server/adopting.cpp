@@ -30,6 +30,17 @@ Result<machine::Setup> adopted_setup(const ServerOptions& options) {
     return with_change(setup, {.values = {{"compaction", "off"}, {"election_timeout_max", "1s"}}});
 }
 
+// An empty target removes the link.
+Result<void> point_link(const std::filesystem::path& link, const std::filesystem::path& target) {
+    std::error_code none;
+    if (std::filesystem::read_symlink(link, none) == target) return {};
+    QUORATE_TRY(make_directory(link.parent_path()));
+    ::unlink(link.c_str());
+    if (!target.empty() && ::symlink(target.c_str(), link.c_str()) != 0)
+        return failed("create a symlink", errno, link);
+    return {};
+}
+
 Result<void> ask_own_server(const machine::Layout& layout, const consensus::HandOver& change) {
     const consensus::ChangeReply reply = QUORATE_TRY(ask_change(layout, change));
     const auto* refusal = std::get_if<Refused>(&reply.outcome);
@@ -141,14 +152,9 @@ std::optional<consensus::Proposal> accepted_proposal(const machine::Layout& layo
 Result<void> prepare_adopted_volume(const machine::Layout& layout, const agent::OwnersEtcd& etcd) {
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(agent::write_owners_start(layout, etcd.start()));
-    const std::filesystem::path link = layout.replica(server.self.replica) / "etcd";
-    std::error_code none;
-    if (std::filesystem::read_symlink(link, none) == etcd.data_directory()) return {};
-    QUORATE_TRY(make_directory(link.parent_path()));
-    ::unlink(link.c_str());
-    if (::symlink(etcd.data_directory().c_str(), link.c_str()) != 0)
-        return failed("create a symlink", errno, link);
-    return {};
+    const std::filesystem::path volume = layout.replica(server.self.replica);
+    QUORATE_TRY(point_link(volume / "etcd", etcd.data_directory()));
+    return point_link(volume / "wal", etcd.wal_directory());
 }
 
 }  // namespace quorate::servers

@@ -1,5 +1,5 @@
 disk_tests = executable('disk',
-  'move_in_test.cpp', 'bbolt_test.cpp', 'before_upgrade_test.cpp', 'damage_test.cpp', 'files.cpp', 'fuzz_test.cpp',
+  'move_in_test.cpp', 'separate_wal_test.cpp', 'bbolt_test.cpp', 'before_upgrade_test.cpp', 'damage_test.cpp', 'files.cpp', 'fuzz_test.cpp',
   'membership_test.cpp', 'report_test.cpp', 'set_aside_test.cpp', 'stamp_test.cpp', 'wal_test.cpp', 'witness.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_disk, test_etcd],

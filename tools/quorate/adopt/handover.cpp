@@ -109,7 +109,8 @@ class MemberHandover {
 
     Result<void> check_way_back() const {
         DiskReport data;
-        if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data)) return {};
+        if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data, etcd_->wal_directory()))
+            return {};
         const auto binary = process::find_etcd(etcd_->start().command.front());
         if (!binary) return tl::unexpected(binary.error());
         const Version written = parse_version(data.cluster_version);
@@ -186,7 +187,8 @@ class MemberHandover {
             (!cause_ || parked->next_step.is(ActionKind::undo_adoption)))
             return false;
         DiskReport disk;
-        if (!disk::examine_etcd(etcd_->data_directory(), disk)) return false;
+        if (!disk::examine_etcd(etcd_->data_directory(), disk, etcd_->wal_directory()))
+            return false;
         const auto accepted = servers::accepted_proposal(layout_);
         if (!accepted || !accepted->state.record) return disk.shape != DiskShape::empty;
         return holds_its_member(*accepted->state.record, self_, disk);

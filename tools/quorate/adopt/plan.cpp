@@ -68,6 +68,23 @@ Result<void> check_directory(const machine::Layout& layout) {
     return {};
 }
 
+// etcd creates the log of a new member beside wal-dir, and renames it.
+Result<void> check_wal_directory(const agent::OwnersEtcd& etcd) {
+    const std::filesystem::path wal = etcd.wal_directory();
+    if (wal.empty()) return {};
+    const std::filesystem::path inside = etcd.data_directory() / "member" / "wal";
+    std::error_code none;
+    if (std::filesystem::is_symlink(wal, none) || !on_one_mount(wal, wal.parent_path()))
+        return refused(
+            "is a mount point or a link, where etcd cannot create a new member; move "
+            "the log into a folder on that disk, and name that as wal-dir",
+            wal);
+    if (std::filesystem::is_directory(std::filesystem::symlink_status(inside, none)))
+        return refused("is not in use, since wal-dir is " + wal.string() + "; move it away",
+                       inside);
+    return {};
+}
+
 // The messages of a check-up name its own options.
 Result<backup::ServingMember> own_member(const agent::OwnersEtcd& etcd) {
     const std::string url = etcd.client_url();
@@ -88,7 +105,7 @@ Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember
         {},
         is_in_memory(data),
         etcd::count_v2_keys(*own.port, seconds(30))};
-    QUORATE_TRY(disk::examine_etcd(data, input.disk));
+    QUORATE_TRY(disk::examine_etcd(data, input.disk, plan.etcd.wal_directory()));
     if (const auto refusal = checkup::refusal_to_adopt(input))
         return refused(refusal->evidence + "; " + refusal->next_step, plan.etcd.start().unit);
     return {};
@@ -109,6 +126,7 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
     AdoptionPlan plan{
         QUORATE_TRY(agent::OwnersEtcd::of(process.start)), process.user, {}, {}, {}, {}};
     QUORATE_TRY(plan.etcd.check_options());
+    QUORATE_TRY(check_wal_directory(plan.etcd));
     QUORATE_TRY(check_directory(layout));
 
     const backup::ServingMember own = QUORATE_TRY(own_member(plan.etcd));
