@@ -61,7 +61,7 @@ struct Probing {
     Probing(Loop& loop, const AgentConfig& config, const Settings& settings, log::Log& log,
             std::function<void(Observation)> post)
         : members(settings, {config.network.own_client_url, config.network.own_peer_url},
-                  etcd_keys_of(config)),
+                  etcd_keys_of(config), config.network.own_certified_name),
           tasks(loop, probe_threads),
           names(loop, {host_of(settings.addresses.at(settings.self.value))},
                 [&log](const std::string& line) { log.line(log::Level::warning, line); }),

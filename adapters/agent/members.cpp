@@ -18,7 +18,8 @@ std::shared_ptr<etcd::Client> Members::client(Ordinal ordinal) {
         for (const ReplicaAddress& other : addresses_)
             if (endpoint.login && &other != &address)
                 endpoint.login->other_members.push_back(other.client_url);
-        auto made = etcd::Client::create(std::move(endpoint), keys_.client, keys_.peer);
+        const EtcdKeys keys = own ? with_server_name(keys_, own_name_) : keys_;
+        auto made = etcd::Client::create(std::move(endpoint), keys.client, keys.peer);
         // Our own URLs are valid, and the certificates were checked when the agent started.
         QUORATE_REQUIRE(made.has_value());
         ways.client = std::move(*made);

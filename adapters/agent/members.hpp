@@ -18,11 +18,13 @@ class Members {
   public:
     // `own`: how this agent connects to its own etcd. It connects to the others as they are
     // advertised.
-    Members(const Settings& settings, etcd::Endpoint own, EtcdKeys keys)
+    // `own_name`: Network::own_certified_name.
+    Members(const Settings& settings, etcd::Endpoint own, EtcdKeys keys, std::string own_name = {})
         : addresses_(settings.addresses),
           self_(settings.self),
           own_(std::move(own)),
-          keys_(std::move(keys)) {}
+          keys_(std::move(keys)),
+          own_name_(std::move(own_name)) {}
 
     // Never null for an ordinal of the settings. Any thread may call.
     std::shared_ptr<etcd::Client> client(Ordinal ordinal);
@@ -48,6 +50,7 @@ class Members {
     Ordinal self_;
     etcd::Endpoint own_;
     EtcdKeys keys_;
+    std::string own_name_;
     std::mutex mutex_;
     std::map<std::uint32_t, Ways> ways_;
 };

@@ -55,9 +55,10 @@ std::optional<Metrics> metrics_at(const etcd::Url& url, const std::optional<etcd
 }
 
 // The handshake ends at the server's certificate, so it needs none of a peer, and sends no request.
-bool read_certificate(const etcd::Url& url, RunningEtcd& found) {
+bool read_certificate(const etcd::Url& url, const etcd::Url& way, RunningEtcd& found) {
     std::optional<Instant> end;
     http::Request request{"https://" + authority(url)};
+    request.connect_to = authority(way);
     request.secure = [&](SSL_CTX* context) {
         SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
         const auto note = [](X509_STORE_CTX* chain, void* to) {
@@ -75,11 +76,14 @@ bool read_certificate(const etcd::Url& url, RunningEtcd& found) {
     return end.has_value();
 }
 
-PeerPort probe_peer_port(const ListedMember& member, ClusterId cluster, RunningEtcd& found) {
-    const auto url = etcd::parse_url(member.peer_urls.empty() ? "" : member.peer_urls.front());
-    if (!url) return PeerPort::silent;
-    if (url->tls) return read_certificate(*url, found) ? PeerPort::answers : PeerPort::silent;
-    const auto answer = etcd::peer_get(*url, std::nullopt, {"/members", "", {}}, call_deadline);
+PeerPort probe_peer_port(const ListedMember& member, ClusterId cluster, const Route& route,
+                         RunningEtcd& found) {
+    const std::string listed = member.peer_urls.empty() ? "" : member.peer_urls.front();
+    const auto url = etcd::parse_url(listed);
+    const auto way = etcd::parse_url(route ? route(listed) : listed);
+    if (!url || !way) return PeerPort::silent;
+    if (url->tls) return read_certificate(*url, *way, found) ? PeerPort::answers : PeerPort::silent;
+    const auto answer = etcd::peer_get(*way, std::nullopt, {"/members", "", {}}, call_deadline);
     const auto* reply = std::get_if<etcd::PeerReply>(&answer);
     if (reply == nullptr || reply->cluster_id == ClusterId{}) return PeerPort::silent;
     return reply->cluster_id == cluster ? PeerPort::answers : PeerPort::of_another_cluster;
@@ -113,7 +117,7 @@ Result<RunningEtcd> survey(const std::string& url, const backup::EtcdAccess& acc
 }
 
 Result<RunningEtcd> survey(const backup::ServingMember& first,
-                           const std::optional<etcd::Login>& login) {
+                           const std::optional<etcd::Login>& login, const Route& route) {
     const auto& [url, tls] = *first.port;
     const auto answer = first.client->members(Freshness::local, call_deadline);
     const auto* list = std::get_if<MemberList>(&answer);
@@ -122,7 +126,7 @@ Result<RunningEtcd> survey(const backup::ServingMember& first,
     auto urls =
         etcd::client_urls({.client_url = url, .peer_url = "", .login = login}, tls, call_deadline);
     auto advertised = urls;
-    urls[first.client->status(call_deadline).member_id] = url;
+    if (!route) urls[first.client->status(call_deadline).member_id] = url;
 
     RunningEtcd found;
     if (tls)
@@ -134,18 +138,22 @@ Result<RunningEtcd> survey(const backup::ServingMember& first,
         Member& member = found.members.emplace_back(Member{listed});
         member.client_url = advertised[listed.id];
         if (listed.name.empty()) continue;
-        member.peer_port = probe_peer_port(listed, list->cluster_id, found);
+        member.peer_port = probe_peer_port(listed, list->cluster_id, route, found);
         // A password that was given for TLS must not follow the list to a port without it.
         const auto port = etcd::parse_url(urls[listed.id]);
         if (!port || port->tls != tls.has_value()) continue;
-        if (port->tls) read_certificate(*port, found);
-        auto client = etcd::Client::create(
-            {.client_url = urls[listed.id], .peer_url = "", .login = login}, tls);
+        const auto reach = [&] { return route ? route(urls[listed.id]) : urls[listed.id]; };
+        if (port->tls) read_certificate(*port, etcd::parse_url(reach()).value_or(*port), found);
+        const std::string way = reach();
+        std::optional<etcd::Tls> keys = tls;
+        if (keys && route) keys->server_name = port->host;
+        auto client =
+            etcd::Client::create({.client_url = way, .peer_url = "", .login = login}, keys);
         if (!client) continue;
         const MemberStatus status = (*client)->status(call_deadline);
         if (status.member_id != listed.id || status.cluster_id != list->cluster_id) continue;
         member.status = status;
-        member.metrics = metrics_at(*port, tls);
+        member.metrics = metrics_at(*etcd::parse_url(way), keys);
         clients[listed.id] = std::move(*client);
     }
     read_hashes(clients, found);

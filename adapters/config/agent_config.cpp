@@ -23,4 +23,12 @@ std::vector<std::string> arguments_in_force(const Choices& choices,
     return arguments;
 }
 
+// etcd's default was 100,000 before 3.6.
+void use_owners_snapshot_count(AgentConfig& config) {
+    if (config.snapshot_count != Choices().snapshot_count) return;
+    const std::string count = config.adopted->option(
+        "snapshot-count", config.etcd_version < Version{3, 6, 0} ? "100000" : "10000");
+    config.snapshot_count = static_cast<std::uint32_t>(std::atol(count.c_str()));
+}
+
 }  // namespace quorate::agent

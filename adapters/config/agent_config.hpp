@@ -104,4 +104,7 @@ AgentConfig config_with(const Choices& choices);
 std::vector<std::string> arguments_in_force(const Choices& choices,
                                             const std::optional<OwnersEtcd>& adopted);
 
+// For an adopted etcd whose version is known, unless a person has set one.
+void use_owners_snapshot_count(AgentConfig& config);
+
 }  // namespace quorate::agent

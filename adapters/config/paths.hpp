@@ -33,6 +33,7 @@ struct Network {
     // How an agent connects to its own etcd, whatever DNS says.
     std::string own_client_url;
     std::string own_peer_url;
+    std::string own_certified_name;  // for those two; empty: the certificate names their host
     // The addresses that etcd listens on.
     std::string listen_client_url;
     std::string listen_peer_url;

@@ -128,6 +128,7 @@ Link::Channel Link::connect(Credentials allowed) const {
         arguments.SetSslTargetNameOverride(url_.host);
         place.host = address_;
     }
+    if (tls_ && !tls_->server_name.empty()) arguments.SetSslTargetNameOverride(tls_->server_name);
     auto way = grpc::CreateCustomChannel("dns:///" + authority(place), allowed, arguments);
     return {std::move(way), std::move(allowed)};
 }
@@ -170,7 +171,9 @@ Answer<std::string> Link::log_in_elsewhere(gpr_timespec until) {
     lock.unlock();
     const auto url = parse_url(login_->other_members[next]);
     if (!url) return Unknown{url.error().what};
-    const auto link = create(*url, tls_, {}, Login{login_->user, login_->password});
+    std::optional<Tls> tls = tls_;
+    if (tls) tls->server_name.clear();
+    const auto link = create(*url, tls, {}, Login{login_->user, login_->password});
     if (!link) return Unknown{link.error().what};
     return (*link)->log_in(until);
 }

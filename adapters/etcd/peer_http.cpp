@@ -29,7 +29,10 @@ ClusterId cluster_of(const http::Response& response) {
 
 Answer<PeerReply> peer_get(const Url& url, const std::optional<Tls>& tls,
                            const PeerRequest& request, Span deadline) {
-    http::Request sent{(url.tls ? "https://" : "http://") + authority(url) + request.target};
+    Url named = url;
+    if (url.tls && !tls->server_name.empty()) named.host = tls->server_name;
+    http::Request sent{(url.tls ? "https://" : "http://") + authority(named) + request.target};
+    if (named != url) sent.connect_to = authority(url);
     sent.headers = {"Content-Type: application/json"};
     if (request.cluster_id.value != 0) sent.headers.push_back(cluster_line(request.cluster_id));
     sent.body = request.body;

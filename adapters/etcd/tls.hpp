@@ -1,7 +1,8 @@
-// The three files that a TLS client of etcd needs.
+// What a TLS client of etcd needs.
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 namespace quorate::etcd {
 
@@ -9,6 +10,8 @@ struct Tls {
     std::filesystem::path ca;
     std::filesystem::path cert;  // empty, as `key`: the client shows no certificate
     std::filesystem::path key;
+    // The name that the server must prove, if the URL leads to it by another; otherwise empty.
+    std::string server_name = {};
 };
 
 }  // namespace quorate::etcd

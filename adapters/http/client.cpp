@@ -126,6 +126,7 @@ Result<Response> fetch(const Request& request, Span deadline) {
 
 Result<Response> Client::fetch(const Request& request, Span deadline) {
     const Headers headers = list_of(request.headers);
+    const Headers route = list_of({"::" + request.connect_to});
     Response response;
     char details[CURL_ERROR_SIZE] = "";
     CURL* const raw = handle_.get();
@@ -144,6 +145,7 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
         curl_easy_setopt(raw, CURLOPT_RANGE, (std::to_string(request.offset) + "-").c_str());
     if (!request.socket.empty())
         curl_easy_setopt(raw, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
+    if (!request.connect_to.empty()) curl_easy_setopt(raw, CURLOPT_CONNECT_TO, route.get());
     if (request.tls) identify(raw, *request.tls);
     if (request.secure && !leave_tls_to(raw, request.secure))
         return refused("needs libcurl built with OpenSSL", request.url);

@@ -51,6 +51,7 @@ struct Request {
     // before are dropped.
     std::uint64_t offset = 0;
     std::size_t body_max = std::size_t{1} << 20;  // bytes of Response::body
+    std::string connect_to = {};                  // HOST:PORT, instead of those of the URL
 };
 
 struct Response {

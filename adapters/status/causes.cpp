@@ -147,12 +147,16 @@ Finding writes_are_refused(const AgentConfig& config, const std::string& error) 
 
 static Finding owner_refuses_agents(const AgentConfig& config) {
     const OwnersStart& start = config.adopted->start();
+    constexpr const char* in_values =
+        "put the password of the etcd user root into auth.rbac of the Helm values, or into its "
+        "Secret, and restart the StatefulSet";
     return {
         .topic = Topic::replica,
         .replica = config.self,
         .what = "etcd authentication rejects the agents",
         .doing = "members keep serving, but none can be added or replaced",
-        .next_step = {start.access.user.empty()
+        .next_step = {in_a_pod(config) ? in_values
+                      : start.access.user.empty()
                           ? "on each machine, add --user and --password-file of a user with the "
                             "role root after `adopt run` in the drop-in of " +
                                 start.unit + ", and restart that unit"

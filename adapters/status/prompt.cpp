@@ -118,7 +118,9 @@ ShellWords command_of(const Prompt& prompt, const StepAction& action) {
         case ActionKind::disarm_alarm:
             return etcdctl_at(prompt, {"alarm", "disarm"});
         case ActionKind::plan_adoption:
-            return verb_at(prompt, {"adopt", "plan"});
+            if (!is_kubectl(prompt)) return verb_at(prompt, {"adopt", "plan"});
+            return ShellWords{"kubectl", "rollout", "status", "statefulset/" + prompt.statefulset} +
+                   prompt.flags;
         case ActionKind::undo_adoption:
             return verb_at(prompt, {"adopt", "undo"});
         case ActionKind::run_verb:

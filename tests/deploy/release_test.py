@@ -80,7 +80,7 @@ class Release(unittest.TestCase):
         self.assertEqual(self.file("SHA256SUMS").read_text(), (self.path / "two/SHA256SUMS").read_text())
 
     def test_packed_files_do_not_carry_the_time_of_the_run(self):
-        listed = run("dpkg-deb", "--contents", self.file("*.deb")) + run("tar", "-tvf", self.file("*.tgz"))
+        listed = run("dpkg-deb", "--contents", self.file("*.deb")) + run("tar", "-tvf", self.file("quorate-*.tgz"))
         self.assertNotIn(time.strftime(" %Y-%m-%d "), listed)
 
     def test_every_file_has_a_checksum(self):
@@ -124,8 +124,13 @@ class Release(unittest.TestCase):
         self.assertIn("Usage: kubectl quorate", run(self.here / "kubectl-quorate", "--help"))
 
     def test_the_chart_is_complete(self):
-        self.unpack("*.tgz")
+        self.unpack("quorate-*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)
+
+    def test_the_chart_etcd_has_the_shared_templates_as_files(self):
+        self.unpack("etcd-*.tgz")
+        run("diff", "--recursive", ROOT / "deploy/etcd", self.tree)
+        self.assertFalse((self.tree / "quorate").is_symlink())
 
     def test_the_values_for_vcluster_are_there(self):
         run("diff", ROOT / "deploy/vcluster-values.yaml", self.file("vcluster-values.yaml"))

@@ -1,4 +1,5 @@
 kube_e2e = executable('kube_e2e',
+  'adoption_test.cpp',
   'api_test.cpp',
   'backup_test.cpp',
   'conditions_test.cpp',
@@ -36,6 +37,7 @@ kube_e2e = executable('kube_e2e',
 # both policies, are repaired, shrink and roll, and kubectl and a pod report them. The other cases take minutes, or disturb
 # what all clusters share.
 cases_in_short_runs = [
+  'Adoption.*',
   'Backup.*',
   'Damage.ADeletedClaim*',
   'Kubectl.StatusExplainAndMembersDescribeALiveCluster',

@@ -126,6 +126,8 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         source.asker = job.former;
         source.etcd = job.etcd;
         source.quota = job.seed.quota;
+        source.tls = job.seed.tls;
+        source.is_adopted = job.seed.is_adopted;
         const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
         if (!title)
             return tl::unexpected(with_chart_value(title.error(), "quorate.beginFrom.giveUp"));

@@ -15,6 +15,7 @@
 #include "adapters/etcd/client.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/identity.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/process/output_spool.hpp"
@@ -205,9 +206,10 @@ class FirstProcess {
     bool etcd_serves() {
         if (!etcd_runs()) return false;
         const std::filesystem::path& pki = spec_.paths.pki;
+        const agent::EtcdKeys keys = spec_.owners_keys.value_or(agent::EtcdKeys{
+            etcd::Tls{pki / "ca.crt", pki / "client.crt", pki / "client.key"}, std::nullopt});
         const auto client =
-            etcd::Client::create({spec_.network.own_client_url, ""},
-                                 etcd::Tls{pki / "ca.crt", pki / "client.crt", pki / "client.key"});
+            etcd::Client::create({spec_.network.own_client_url, "", "", keys.login}, keys.client);
         return client && (*client)->status(etcd_patience).serves;
     }
 
@@ -251,6 +253,10 @@ std::optional<ContainerSpec> container_to_run(const std::filesystem::path& confi
     if (!pod || pages_of_supervised_agent()) return std::nullopt;
     ContainerSpec spec{
         {"run", "--config", config}, paths_of(*pod), network_of(*pod), !command.empty()};
+    // The agent reports what is wrong with the owner's variables.
+    if (const auto owners = owners_etcd().value_or(std::nullopt))
+        if (use_owners_addresses(*owners, *pod, spec.network))
+            spec.owners_keys = with_server_name(owners->keys(), spec.network.own_certified_name);
     if (!command.empty()) spec.agent_arguments.emplace_back("--");
     spec.agent_arguments.insert(spec.agent_arguments.end(), command.begin(), command.end());
     return spec;

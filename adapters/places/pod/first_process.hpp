@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "adapters/base/warn.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/config/paths.hpp"
 
 namespace quorate::pod {
@@ -26,6 +27,7 @@ struct ContainerSpec {
     agent::Paths paths;
     agent::Network network;
     bool has_control_plane = false;  // it ends with the agent, so the pod is not ready without one
+    std::optional<agent::EtcdKeys> owners_keys = {};  // nullopt: etcd has the cluster's CA
 };
 
 // For the first process and for the agent, before anything else: until they listen for signals,

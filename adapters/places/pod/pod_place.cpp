@@ -11,6 +11,7 @@
 #include "adapters/kube/quantity.hpp"
 #include "adapters/kube/watch.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/backup.hpp"
 #include "adapters/places/pod/beginning.hpp"
 #include "adapters/places/pod/certificates.hpp"
@@ -66,6 +67,10 @@ void add_quota(agent::AgentConfig& config, const Warn& warn) {
     const auto claim = kube::parse_quantity(variable("QUORATE_VOLUME_SIZE"));
     const agent::QuotaChoice quota =
         agent::quota_for(*size, config.extra_arguments, claim.value_or(Bytes{}));
+    // An adopted database may be as large as etcd's default allows.
+    if (!variable("QUORATE_ADOPT").empty() &&
+        agent::quota_in_force(quota.arguments) <= agent::quota_in_force({}))
+        return;
     if (!quota.warning.empty()) warn(quota.warning);
     config.extra_arguments.insert(config.extra_arguments.end(), quota.arguments.begin(),
                                   quota.arguments.end());
@@ -89,6 +94,16 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
     config.paths = paths_of(pod);
     config.network = network_of(pod);
     config.network.pages = pages_of_supervised_agent().value_or(config.network.pages);
+    config.adopted = QUORATE_TRY(owners_etcd());
+    if (config.adopted) {
+        QUORATE_TRY(config.adopted->check_options());
+        QUORATE_TRY(use_owners_addresses(*config.adopted, pod, config.network));
+        const agent::EtcdKeys& keys = config.adopted->keys();
+        QUORATE_TRY(etcd::Client::create(
+            {config.network.own_client_url, config.network.own_peer_url}, keys.client, keys.peer));
+        config.tls = false;
+        config.extra_arguments = arguments_in_force(configured.choices, config.adopted);
+    }
     add_quota(config, warn);
     if (config.control_plane)
         config.control_plane->environment = environment_of(configured, config);
@@ -140,6 +155,12 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     keep_client_secrets(spec_.client, pod.names, spec_.config_map, *config.certificates);
     config.etcd = config.backup->etcd = etcd->path;
     config.etcd_version = etcd->version;
+    if (config.adopted) {
+        use_owners_snapshot_count(config);
+        if (auto taken = take_over(config, *spec_.client, pod, *store_, spec_.warn); !taken)
+            return ends_with(Exit::refused, taken.error());
+        root_password_ = enable_root_password(config, store_, spec_.warn);
+    }
     if (auto alone = check_deployed_etcd(config, *store_, *spec_.client, spec_.warn); !alone)
         return ends_with(Exit::snapshot, alone.error());
     if (auto migrates = migration_.begin(config); !migrates)

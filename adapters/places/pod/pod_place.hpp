@@ -53,6 +53,7 @@ class PodPlace final : public agent::Place {
     const std::shared_ptr<Notices> events_;
     std::shared_ptr<Conditions> conditions_;
     PodMigration migration_;
+    std::jthread root_password_;
 };
 
 }  // namespace quorate::pod

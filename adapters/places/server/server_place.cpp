@@ -63,13 +63,7 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     network.own_client_url = network.members[config.self.value].client_url;
     network.own_peer_url = network.members[config.self.value].peer_url;
     config.paths.etcd_config = layout.etcd_config();
-    // etcd's default was 100,000 before 3.6.
-    if (config.snapshot_count == agent::Choices().snapshot_count)
-        config.snapshot_count = static_cast<std::uint32_t>(
-            std::atol(config.adopted
-                          ->option("snapshot-count",
-                                   config.etcd_version < Version{3, 6, 0} ? "100000" : "10000")
-                          .c_str()));
+    use_owners_snapshot_count(config);
     return {};
 }
 

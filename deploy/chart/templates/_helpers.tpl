@@ -1,4 +1,5 @@
-{{/* Names, labels and derived values that several templates share. */}}
+{{/* Names, labels and derived values that several templates share. The chart etcd renders these templates too
+     (deploy/etcd/templates/objects.yaml); only there .Owner is set. */}}
 
 {{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters.
      As a dependency the chart adds its own name or alias, because the parent may use the name of the release. */}}
@@ -29,9 +30,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{/* How pods are selected. The component separates those of Quorate from those of the deployed etcd. `release` keeps
      out pods of a virtual cluster in the same namespace: vCluster copies all their labels but this one. */}}
 {{- define "quorate.agentSelector" -}}
+{{- if .Owner -}}
+{{ toYaml .Owner.selector }}
+{{- else -}}
 {{ include "quorate.selector" . }}
 app.kubernetes.io/component: agent
 release: {{ include "quorate.name" . }}
+{{- end -}}
 {{- end -}}
 
 {{- define "quorate.etcdSelector" -}}
@@ -259,7 +264,9 @@ topologySpreadConstraints:
      vCluster's control plane and its pod for snapshots. Pods from inside of a virtual cluster may copy each label, but
      cannot get rid of vCluster's mark. */}}
 {{- define "quorate.clientPeers" -}}
-{{- range list (dict (printf "%s-client" (include "quorate.name" .)) "true") (dict "app" "vcluster") (dict "app" "vcluster-snapshot") -}}
+{{- $peers := list (dict (printf "%s-client" (include "quorate.name" .)) "true") -}}
+{{- if not .Owner }}{{ $peers = concat $peers (list (dict "app" "vcluster") (dict "app" "vcluster-snapshot")) }}{{ end -}}
+{{- range $peers -}}
 - podSelector:
     matchLabels:
       {{ toYaml . }}

@@ -27,6 +27,7 @@ spec:
     - name: agent
       port: 2382
       targetPort: agent
+{{- if not .Owner }}
 ---
 # For clients: routes only to ready replicas.
 apiVersion: v1
@@ -49,4 +50,5 @@ spec:
       port: {{ int64 .port }}
       targetPort: {{ .name }}
     {{- end }}
+{{- end }}
 {{- end }}

@@ -2,6 +2,8 @@
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") (eq $set.scheduling.podManagementPolicy "OrderedReady") }}
 {{- $name := include "quorate.name" . }}
 {{- $account := printf "%s-rollout" $name }}
+{{- $statefulSet := toYaml (.Owner).statefulSet }}
+{{- if not .Owner }}{{ $statefulSet = include (print .Template.BasePath "/statefulset.yaml") . }}{{ end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -81,7 +83,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-r{{ include (print .Template.BasePath "/statefulset.yaml") . | sha256sum | trunc 9 }}
+  name: {{ $name }}-r{{ sha256sum $statefulSet | trunc 9 }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}

@@ -71,11 +71,14 @@ Words in_space(const std::string& space, Words words) {
 Words helm_command(const std::string& verb, const std::string& space,
                    const Cluster::Options& options, Words set) {
     const std::string statefulset = "controlPlane.statefulSet.";
-    set.insert(set.begin(),
-               {"controlPlane.backingStore.etcd.embedded.enabled=true",
-                statefulset + "highAvailability.replicas=" + std::to_string(options.replicas),
-                statefulset + "scheduling.podManagementPolicy=" + options.policy});
-    Words words{verb, release, source_root() + "/deploy/chart", "--namespace", space};
+    if (options.chart.empty())
+        set.insert(set.begin(),
+                   {"controlPlane.backingStore.etcd.embedded.enabled=true",
+                    statefulset + "highAvailability.replicas=" + std::to_string(options.replicas),
+                    statefulset + "scheduling.podManagementPolicy=" + options.policy});
+    const std::string chart =
+        options.chart.empty() ? source_root() + "/deploy/chart" : options.chart;
+    Words words{verb, release, chart, "--namespace", space};
     for (const std::string& value : set)
         words.insert(words.end(), {"--set", value});
     return words;
@@ -135,6 +138,17 @@ void Cluster::upgrade(const Words& set) const {
     for (const std::string& value : set)
         words.insert(words.end(), {"--set", value});
     must_helm(words);
+}
+
+void Cluster::change_chart(const std::string& chart, const Words& set) const {
+    const Options other{.chart = chart};
+    if (!options_.is_only_rendered) {
+        must_helm(helm_command("upgrade", space_, other, set));
+        return;
+    }
+    std::ofstream(programs_ / "rendered.yaml")
+        << must_helm(helm_command("template", space_, other, set));
+    must_kubectl({"apply", "--filename", programs_ / "rendered.yaml"});
 }
 
 void Cluster::uninstall() const {

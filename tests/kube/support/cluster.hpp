@@ -27,6 +27,7 @@ class Cluster {
         std::string objects = {};  // YAML that is applied before the chart
         // As by a GitOps tool: `helm template`, then `kubectl apply --prune`.
         bool is_only_rendered = false;
+        std::string chart = {};  // another than Quorate's own; it gets only `set`
     };
 
     // Returns when helm has finished. await_steady() returns when the cluster has formed.
@@ -79,9 +80,10 @@ class Cluster {
     void empty_volumes() const;            // scales to zero first
     void delete_record() const;            // and the lease
     void upgrade(const Words& set) const;  // helm upgrade with these KEY=VALUE as well
-    void install() const;                  // again, with the existing claims
-    void end() const;                      // returns when pods and release are gone; claims stay
-    void uninstall() const;                // only `helm uninstall`, as a person does it
+    void change_chart(const std::string& chart, const Words& set) const;  // keeps no values
+    void install() const;    // again, with the existing claims
+    void end() const;        // returns when pods and release are gone; claims stay
+    void uninstall() const;  // only `helm uninstall`, as a person does it
 
     std::unique_ptr<etcd::Client> client(int ordinal) const;
     e2e::Writer::Clients clients(int replicas) const;

@@ -7,6 +7,7 @@
 #include "adapters/json/text.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/owners_pods.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -83,6 +84,11 @@ class ClientSecrets final : public Clients {
 }  // namespace
 
 Result<std::unique_ptr<Clients>> KubectlRemote::clients(const std::string&) {
+    if (runs_owners_etcd(cluster_))
+        return refused(
+            "has its owner's certificates and users; change auth in its Helm values, "
+            "or use etcdctl",
+            cluster_.name());
     return std::make_unique<ClientSecrets>(cluster_);
 }
 

@@ -8,6 +8,7 @@
 #include "tools/quorate/kubernetes/roster.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/owners_pods.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -27,8 +28,26 @@ Failure in_time(const Cluster& cluster, Failure failure) {
             failure.where};
 }
 
+// Those pods have no variables for etcdctl: its users' own commands give it flags.
+Result<Json> list_of_owners_etcd(const Cluster& cluster) {
+    KubectlRemote remote(cluster);
+    const ServingMember member = QUORATE_TRY(remote.member(MemberChoice::any));
+    const auto answer = member.client->members(Freshness::linearizable, seconds(5));
+    const auto* list = std::get_if<MemberList>(&answer);
+    if (list == nullptr)
+        return tl::unexpected(in_time(cluster, {{}, "context deadline exceeded", cluster.name()}));
+    Json members = Json::array();
+    for (const ListedMember& one : list->members)
+        members.push_back({{"ID", one.id.value},
+                           {"name", one.name},
+                           {"peerURLs", one.peer_urls},
+                           {"isLearner", one.learner}});
+    return members;
+}
+
 // The member list that a quorum confirms: etcdctl asks linearizably, so any member can answer.
 Result<Json> list_of(const Cluster& cluster) {
+    if (runs_owners_etcd(cluster)) return list_of_owners_etcd(cluster);
     Failure last{FailureKind::unavailable, "there is no pod to query", cluster.name()};
     for (const Pod& pod : cluster.pods()) {
         auto text = cluster.exec(pod, list_members);

@@ -21,6 +21,7 @@ void add_verbs(const Verb& program) {
     add_wait(program, kubectl_locator);
     add_abort(program, kubectl_locator);
     add_members(program);
+    kubectl::add_adopt(program);
     add_explain(program, kubectl_locator);
     add_report(program, kubectl_locator);
     add_log(program, kubectl_locator);

@@ -5,6 +5,7 @@
 
 namespace quorate::cli::kubectl {
 
+void add_adopt(const Verb& program);
 void add_members(const Verb& program);
 void add_policy(const Verb& program);
 void add_pause(const Verb& program);  // and resume

@@ -120,7 +120,7 @@ Exit print_failure(const Failure& failure) {
 
 // --- Finding it ----------------------------------------------------------------------------------
 
-tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
+tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Among among) {
     Cluster cluster;
     const auto timeout = duration_of(arguments.timeout_flag, arguments.timeout);
     if (!timeout) return tl::unexpected(Exit::usage);
@@ -130,7 +130,7 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
         cluster.kubectl_.insert(cluster.kubectl_.end(), {flag, value});
         cluster.spoken_.flags += " " + flag + " " + value;
     }
-    auto listed = cluster.get({"statefulsets", "--selector", labels});
+    auto listed = cluster.get({"statefulsets", "--selector", among == Among::all ? "" : labels});
     cluster.spoken_.name = bare(arguments.name);
     if (!listed && listed.error().kind == FailureKind::refused &&
         listed.error().where == cluster.kubectl_.front())
@@ -150,10 +150,12 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments) {
         const std::string there = all.empty()
                                       ? "this namespace has none; choose another with --namespace"
                                       : "available: " + names_of(all);
-        return tl::unexpected(fail(
-            Exit::usage, arguments.name.empty()
-                             ? "specify a Quorate StatefulSet: " + there
-                             : bare(arguments.name) + " is not a Quorate StatefulSet: " + there));
+        const std::string kind =
+            among == Among::all ? "a StatefulSet: " : "a Quorate StatefulSet: ";
+        return tl::unexpected(
+            fail(Exit::usage, arguments.name.empty()
+                                  ? "specify " + kind + there
+                                  : bare(arguments.name) + " is not " + kind + there));
     }
     cluster.statefulset_ = std::move(*found);
     cluster.name_ = cluster.spoken_.name = cluster.statefulset_["metadata"]["name"];

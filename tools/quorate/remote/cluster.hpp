@@ -50,7 +50,9 @@ struct PodReply {
 class Cluster {
   public:
     // Finds the StatefulSet and its pods. Otherwise prints the error and returns the exit code.
-    static tl::expected<Cluster, Exit> find(const CommonArguments& arguments);
+    enum class Among { quorates, all };
+    static tl::expected<Cluster, Exit> find(const CommonArguments& arguments,
+                                            Among among = Among::quorates);
 
     const std::string& name() const { return name_; }
     const Json& statefulset() const { return statefulset_; }

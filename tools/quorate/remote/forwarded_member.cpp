@@ -10,6 +10,7 @@
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/pki/signing_key.hpp"
+#include "tools/quorate/remote/owners_pods.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -31,7 +32,6 @@ Result<void> write_ca(const Cluster& cluster, const std::filesystem::path& to) {
     if (!secret) return tl::unexpected(secret.error());
     const auto authority = kube::ca_in(*secret, "secret " + name);
     if (!authority) return tl::unexpected(authority.error());
-    if (auto made = make_directory(to); !made) return made;
     if (auto written = replace_file(to / "ca.crt", authority->certificates); !written)
         return written;
     return replace_file(to / "ca.key", authority->key);
@@ -62,8 +62,26 @@ Result<void> name_origin(const Cluster& cluster, backup::Origin& origin) {
 
 struct Held {
     std::unique_ptr<Forward> way;
-    std::shared_ptr<etcd::Client> client;  // ends before the way
+    std::optional<OwnersPods> owners_ways;
+    std::shared_ptr<etcd::Client> client;  // ends before the ways
 };
+
+Result<ServingMember> reach_member(const Cluster& cluster, const Pod& pod,
+                                   const std::filesystem::path& scratch, Held& held) {
+    const std::filesystem::path keys = scratch / "authority";
+    QUORATE_TRY(make_directory(keys));
+    QUORATE_TRY(write_signing_key(cluster, keys));
+    if (runs_owners_etcd(cluster)) {
+        held.owners_ways.emplace(QUORATE_TRY(OwnersPods::of(cluster, "quorate", scratch)));
+        ServingMember member = QUORATE_TRY(held.owners_ways->member(pod.ordinal));
+        member.signing_key = keys / pki::signing_key_file;
+        return member;
+    }
+    QUORATE_TRY(write_ca(cluster, keys));
+    held.way = QUORATE_TRY(cluster.forward(pod, client_port));
+    return backup::member_at("https://127.0.0.1:" + std::to_string(held.way->port()), {keys},
+                             scratch / "client");
+}
 
 }  // namespace
 
@@ -74,18 +92,12 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     const auto pod = std::find_if(pods.rbegin(), pods.rend(), is_ready);
     if (pod == pods.rend())
         return refused("no pod is ready; see " + cluster.command("status"), cluster.name());
-    if (auto written = write_ca(cluster, scratch / "authority"); !written)
-        return tl::unexpected(written.error());
-    if (auto written = write_signing_key(cluster, scratch / "authority"); !written)
-        return tl::unexpected(written.error());
-    auto way = cluster.forward(*pod, client_port);
-    if (!way) return tl::unexpected(way.error());
-    auto member = backup::member_at("https://127.0.0.1:" + std::to_string((*way)->port()),
-                                    {scratch / "authority"}, scratch / "client");
+    const auto held = std::make_shared<Held>();
+    auto member = reach_member(cluster, *pod, scratch, *held);
     if (!member) return member;
     if (auto named = name_origin(cluster, member->origin); !named)
         return tl::unexpected(named.error());
-    const auto held = std::make_shared<Held>(Held{std::move(*way), std::move(member->client)});
+    held->client = std::move(member->client);
     member->client = std::shared_ptr<etcd::Client>(held, held->client.get());
     return member;
 }

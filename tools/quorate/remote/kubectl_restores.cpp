@@ -14,6 +14,7 @@
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/owners_pods.hpp"
 #include "tools/quorate/remote/restores.hpp"
 
 namespace quorate::cli {
@@ -60,6 +61,8 @@ class KubectlRestores final : public Restores {
     Result<Source> reach(Source source) const override {
         if (const auto known = record().value_or(std::nullopt); known && is_founded(*known))
             source.asker = {known->lineage, known->epoch, known->cluster_id, known->home};
+        source.is_adopted = runs_owners_etcd(cluster_);
+        source.tls = !source.is_adopted;
         QUORATE_TRY(reach_store(cluster_, source.place));
         return source;
     }

@@ -7,6 +7,7 @@
 #include "adapters/base/replica_name.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/kube/pod_paths.hpp"
+#include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/certificates.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
@@ -93,7 +94,9 @@ Result<ClusterStatus> PodRemote::status() {
 }
 
 Result<ServingMember> PodRemote::member(MemberChoice choice) {
-    return ready_member(*this, choice, kube::pod_pki_dir, std::nullopt);
+    const auto owners = QUORATE_TRY(pod::owners_etcd());
+    return ready_member(*this, choice, kube::pod_pki_dir, std::nullopt,
+                        owners ? std::optional(owners->keys()) : std::nullopt);
 }
 
 std::unique_ptr<Certificates> PodRemote::certificates() const {

@@ -2,6 +2,7 @@
 // (adapters/seed/staged_source.hpp).
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/places/pod/adoption.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/seed/staged_source.hpp"
@@ -22,7 +23,8 @@ struct ReceiveArguments {
 };
 
 Result<void> receive_from_input(const ReceiveArguments& arguments) {
-    const agent::Seed seed{{kube::pod_data_dir}, Bytes{arguments.quota}};
+    const bool is_owners = !pod::variable(pod::owners_etcd_variable).empty();
+    const agent::Seed seed{{kube::pod_data_dir}, Bytes{arguments.quota}, !is_owners, is_owners};
     const agent::Staging staging =
         QUORATE_TRY(agent::Staging::begin_upload(seed.volume, OperationId{arguments.operation}));
     const Scratch unpacked(staging.snapshot().string() + ".unpacked");

@@ -11,5 +11,5 @@ metadata:
     {{- end }}
 data:
   quorate.json: |
-    {{- .Files.Get "dashboards/quorate.json" | nindent 4 }}
+    {{- .Files.Get (print (empty .Owner | ternary "" "quorate/") "dashboards/quorate.json") | nindent 4 }}
 {{- end }}
