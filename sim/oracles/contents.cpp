@@ -173,8 +173,9 @@ bool Contents::in_touch(std::uint8_t finder, std::uint8_t o, const Suspect& susp
     if (finder == o) return true;
     if (world_.config.policy.peers_wait == Span{}) return false;
     const Span enough = world_.config.policy.probe_period * 3;
-    const Instant since = std::max({suspect.found_at, world_.network.linked_since(finder, o),
-                                    sender.runs_since(), receiver.runs_since()});
+    const Instant since =
+        std::max({suspect.found_at, world_.network.linked_since(finder, o), sender.runs_since(),
+                  receiver.runs_since(), sender.reported_falsely_at()});
     const auto& senders = sender.state().facts.record;
     const auto& known = receiver.state().facts.record;
     return world_.network.linked(finder, o) && !sender.frozen() && !receiver.frozen() && senders &&

@@ -123,6 +123,7 @@ void Oracles::note_loss_witness(std::uint8_t o) {
     const LogPosition last = volume.data ? volume.data->last() : LogPosition{};
     const MemberId id = volume.data ? volume.data->id : lost_as_[o];
     // Until an agent has stamped the volume of an adopted member, only the mark can show a loss.
+    if (world_.config.adopts && !world_.store.record && !volume.identity) same_start_[o] = id;
     if (const auto& record = world_.store.record)
         if (const ReplicaEntry* entry = record->replicas.find(Ordinal{o}))
             if (is_unadopted(entry->claim) && entry->nonce.value == 0 && last >= entry->high_water)

@@ -93,6 +93,7 @@ class Agent final : private PartOfWorld,
     // Posts every observation twice that a watch, a probe or a peer can repeat.
     void post_twice(bool twice) { twice_ = twice; }
     bool posts_twice() const { return twice_; }
+    Instant reported_falsely_at() const { return reported_falsely_at_; }
     // `how`: the number of the fault, which selects what is false; nullopt: its reports are true.
     void report_falsely(std::optional<std::uint32_t> how) {
         false_reports_ = how;
@@ -233,6 +234,7 @@ class Agent final : private PartOfWorld,
     bool frozen_ = false;
     bool twice_ = false;
     std::optional<std::uint32_t> false_reports_;
+    Instant reported_falsely_at_;
     bool ever_false_ = false;
     Span ahead_;
     Span wall_;

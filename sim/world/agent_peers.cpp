@@ -122,6 +122,7 @@ void Agent::write_report(PeerReport& report) {
         if (memory_[o].member_id.value != 0) report.others[Ordinal{o}] = memory_[o];
     if (false_reports_) {
         falsify(report, *false_reports_, now());
+        reported_falsely_at_ = world_.kernel.now;
         world_.faults.felt(Fault::false_reports);
     }
 }

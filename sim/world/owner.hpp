@@ -35,6 +35,7 @@ class Owner : private PartOfWorld {
     bool upgrade_chart();                 // false: the plan refuses, or it is done already
     bool runs_pod(std::uint8_t o) const;  // the pod exists, and has the owner's template
     bool pod_is_outdated(std::uint8_t o) const;
+    bool has_pods() const;  // or will have: not all were adopted at once yet
     void pod_ends(std::uint8_t o);
 
     // False: the command refuses, or one runs there already.

@@ -21,6 +21,8 @@ bool Owner::runs_pod(std::uint8_t o) const {
     return world_.has_host() && world_.pods[o].ran && units_[o].started == Manager::owner;
 }
 
+bool Owner::has_pods() const { return world_.config.adopts && !has_finished_; }
+
 bool Owner::pod_is_outdated(std::uint8_t o) const { return runs_pod(o) && !token_.empty(); }
 
 // How the manager would add that member again is not modelled, so only the upgrade meets its hook.

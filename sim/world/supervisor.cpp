@@ -149,7 +149,7 @@ void World::roll_out() {
 
 bool World::scale(std::uint32_t replicas) {
     if (!has_host()) return servers.scale(replicas);
-    if (owner.has_members()) return false;  // the owner's manager is not modelled for that
+    if (owner.has_pods()) return false;  // the owner's manager is not modelled for that
     store.desired.replicas = replicas;
     store_changed();
     reconcile();
