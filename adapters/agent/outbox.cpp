@@ -11,6 +11,7 @@
 #include "adapters/base/lock_holders.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/disk/separate_wal.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/seed/rebuild.hpp"
 #include "core/rules/needs.hpp"
@@ -405,7 +406,7 @@ Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {
     // The volume may have been replaced under it. etcd keeps both files open, but replaces the db
     // when it defragments or gets a snapshot.
     const std::filesystem::path member = volume_.root / "etcd" / "member";
-    if (found->has_open(member / "wal") == false &&
+    if (found->has_open(disk::running_wal_of(volume_)) == false &&
         found->has_open(member / "snap" / "db") == false)
         running.identity.reset();
     process::Spec spec;

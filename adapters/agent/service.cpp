@@ -12,6 +12,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/disk/separate_wal.hpp"
 #include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
 #include "adapters/seed/private_etcd.hpp"
@@ -54,7 +55,7 @@ struct Service::Shared {
     std::unique_ptr<api::Server> server;
 
     std::string status() {
-        const auto stalled = disk.stalled_for(config.paths.volume / "etcd" / "member" / "wal");
+        const auto stalled = disk.stalled_for(disk::running_wal_of({config.paths.volume}));
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
         now.quota = quota_in_force(config.extra_arguments);

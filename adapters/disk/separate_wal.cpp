@@ -69,6 +69,11 @@ fs::path separate_wal_of(const Volume& volume) {
     return fs::read_symlink(volume.root / "wal", none);
 }
 
+fs::path running_wal_of(const Volume& volume) {
+    const fs::path apart = separate_wal_of(volume);
+    return apart.empty() ? wal_in_data(volume) : apart;
+}
+
 Result<void> link_separate_wal(const Volume& volume) {
     const fs::path apart = separate_wal_of(volume);
     if (apart.empty()) return {};

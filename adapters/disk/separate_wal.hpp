@@ -14,6 +14,9 @@ namespace quorate::disk {
 // Empty: the volume has none.
 std::filesystem::path separate_wal_of(const Volume& volume);
 
+// Where a running etcd has its log. A new member's is not linked before the next examination.
+std::filesystem::path running_wal_of(const Volume& volume);
+
 // Puts the log where etcd reads it, and links member/wal to it. Refused: both places have a log,
 // and they differ.
 Result<void> link_separate_wal(const Volume& volume);

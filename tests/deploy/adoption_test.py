@@ -29,7 +29,7 @@ EnvironmentFile=-/etc/default/etcd
 ExecStart=/usr/local/bin/etcd {flags}
 Restart=on-abnormal
 ProtectSystem=strict
-ReadWritePaths=/var/lib/etcd
+ReadWritePaths=/var/lib/etcd -/srv/fast
 PrivateTmp=yes
 [Install]
 WantedBy=multi-user.target

@@ -7,6 +7,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/disk/separate_wal.hpp"
 #include "adapters/status/causes.hpp"
 #include "core/rules/operations.hpp"
 
@@ -26,12 +27,13 @@ constexpr Span connection_deadline = seconds(3);
 constexpr int failed_connections_max = 3;
 
 // Empty: the database and the log are there. etcd replaces both only by renaming.
-std::filesystem::path missing_in(const std::filesystem::path& member) {
+std::filesystem::path missing_in(const std::filesystem::path& member,
+                                 const std::filesystem::path& wal) {
     for (const std::filesystem::path& path : {member, member / "snap" / "db"})
         if (!present(path)) return path;
-    const auto logs = names_in(member / "wal");
+    const auto logs = names_in(wal);
     const auto is_log = [](const std::string& name) { return name.ends_with(".wal"); };
-    if (logs && std::none_of(logs->begin(), logs->end(), is_log)) return member / "wal" / "*.wal";
+    if (logs && std::none_of(logs->begin(), logs->end(), is_log)) return wal / "*.wal";
     return {};
 }
 
@@ -113,15 +115,16 @@ void Health::check(const State& state) {
     checking_for_ = Span{};
     tasks_.run([this, has_served, full, tries_write, pid = run_.pid, round = round_] {
         const std::filesystem::path member = config_.paths.volume / "etcd" / "member";
+        const std::filesystem::path wal = disk::running_wal_of({config_.paths.volume});
         Findings found;
         found.began = clock::wall();
         found.round = round;
         // An etcd that has not served yet may still be creating its files.
-        if (has_served) found.missing = missing_in(member);
+        if (has_served) found.missing = missing_in(member, wal);
         if (!found.missing.empty()) found.open_db = process::deleted_but_open(pid, "db");
         if (full) {
             const Instant before = clock::since_boot();
-            found.write_error = try_to_write(member / "wal");
+            found.write_error = try_to_write(wal);
             if (has_served && found.missing.empty() && found.write_error == 0)
                 found.sync_time = clock::since_boot() - before;
             std::error_code error;
