@@ -127,7 +127,7 @@ constexpr TakeoverRow takeover_rows[] = {
     {lacks_token,                  {TakeoverStep::refuse,       "quorate.adopt is not set, and this StatefulSet has run etcd without Quorate; roll back, and run kubectl quorate adopt plan"}},
     {list_may_still_come,          {TakeoverStep::ask_members,  "asks the other members for the member list"}},
     {no_cluster_is_found,          {TakeoverStep::ask_members,  "quorate.adopt is set, but this volume is empty and no member serves; for a new cluster, remove that value"}},
-    {token_is_of_another_cluster,  {TakeoverStep::refuse,       "quorate.adopt is the token of another cluster, or of another replicaCount; roll back, and run kubectl quorate adopt plan"}},
+    {token_is_of_another_cluster,  {TakeoverStep::refuse,       "quorate.adopt is the token of another cluster, or of another replicaCount; correct it and upgrade again, or roll back"}},
     {record_is_of_another_cluster, {TakeoverStep::refuse,       "the record is of an earlier cluster in this StatefulSet; roll back, and see docs/kubernetes/adopt.md#the-way-back"}},
     {record_is_current,            {TakeoverStep::start_agent,  "the record has this member as it is"}},
     {member_has_no_replica,        {TakeoverStep::refuse,       "etcd lists a member that no pod of these values has; roll back, and compare clusterDomain and auth.peer with etcdctl member list"}},

@@ -140,12 +140,9 @@ class Adoption : public Lifecycle {
         }
     }
 
-    // The name of an only pod would lead to its former address for as long as a lease lasts.
     std::string url_of(int ordinal) {
-        const std::string host =
-            former_.replicas == 1 ? "q" : "q-" + std::to_string(ordinal) + ".q-headless";
-        return (former_.has_tls ? "https://" : "http://") + host + "." + cluster().space() +
-               ".svc." + cluster_domain() + ":2379";
+        return std::string(former_.has_tls ? "https" : "http") + "://q-" + std::to_string(ordinal) +
+               ".q-headless." + cluster().space() + ".svc." + cluster_domain() + ":2379";
     }
     Words etcdctl(const Words& words) {
         std::string endpoints = url_of(0);
@@ -222,18 +219,24 @@ class Adoption : public Lifecycle {
         }));
     }
 
+    std::optional<etcd::Login> login() const {
+        if (!former_.has_password) return std::nullopt;
+        return etcd::Login{etcd::root, "secret"};
+    }
     e2e::Writer::Clients clients() {
-        std::optional<etcd::Login> login;
-        if (former_.has_password) login = etcd::Login{etcd::root, "secret"};
         e2e::Writer::Clients all;
         for (int i = 0; i < former_.replicas; ++i)
-            all.push_back(etcd::Client::create({url_of(i), "", "", login}, tls()).value());
+            all.push_back(etcd::Client::create({url_of(i), "", "", login()}, tls()).value());
         return all;
     }
 
+    // The former etcd closes its port, and then waits 8 s for the watch. An only member ends leases
+    // meanwhile, as at any restart.
     void start_clients() {
+        const Span time_to_live = seconds(former_.replicas == 1 ? 60 : 5);
         ASSERT_TRUE(eventually([&] {
-            return std::holds_alternative<Done>(clients()[0]->grant(lease, seconds(5), seconds(5)));
+            return std::holds_alternative<Done>(
+                clients()[0]->grant(lease, time_to_live, seconds(5)));
         }));
         writes_.emplace(clients(), pause_of_writer);
         renewer_ = std::jthread([this, all = clients()](const std::stop_token& stop) {
@@ -367,6 +370,13 @@ TEST_F(LongAdoption, IsRefusedByHelmWithoutThePlansValuesAndByThePlanForAnUnheal
     Words values = planned_values();
     values.push_back("replicaCount=1");
     EXPECT_THAT(refusal(values), HasSubstr("replicaCount: is 1, and 3 run"));
+    values.back() = "auth.rbac.create=false";
+    EXPECT_THAT(refusal(values), HasSubstr("ETCD_ROOT_PASSWORD: the pods have it"));
+    cluster().must_kubectl({"create", "deployment", "parent", "--image=none", "--replicas=0"});
+    cluster().must_kubectl({"annotate", "deployment/parent", "meta.helm.sh/release-name=q"});
+    EXPECT_THAT(refusal(planned_values()),
+                HasSubstr("Deployment parent, which this upgrade would"));
+    EXPECT_EQ(Json::parse(plan().out)["is_dependency"], true);
     EXPECT_EQ(cluster().pod_uid(2), pod);
 
     ASSERT_TRUE(eventually([&] {

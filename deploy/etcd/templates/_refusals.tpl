@@ -73,7 +73,7 @@
      rendered, the API server or the first new pod refuses the same. */}}
 {{- define "etcd.refuseUpgrade" -}}
 {{- with .Live.spec -}}
-{{- $plan := printf "run kubectl quorate adopt plan %s --namespace %s, and add the values that it prints" $.Owner.name $.Release.Namespace -}}
+{{- $plan := printf "run kubectl quorate adopt plan %s --namespace %s, and add the values that it prints, below etcd: if this chart is a dependency" $.Owner.name $.Release.Namespace -}}
 {{- range .volumeClaimTemplates -}}
 {{- $class := (include "etcd.storageClass" $.Given | fromYaml).storageClassName | default "" -}}
 {{- if and (eq .metadata.name "data") (ne (.spec.storageClassName | default "") $class) -}}
@@ -116,6 +116,39 @@
 {{- fail (printf "extraVolumeMounts: this chart mounts a volume at %s too; remove yours" .mountPath) -}}
 {{- end -}}
 {{- $paths = append $paths (clean .mountPath) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Takes the root. In the place of a parent chart, this one would make Helm delete the application. */}}
+{{- define "etcd.refuseToReplaceParent" -}}
+{{- if and .Release.IsUpgrade (not (contains "/charts/" .Template.BasePath)) (not .Values.extraDeploy) -}}
+{{- $name := include "common.names.fullname" . -}}
+{{- range $kind := list "Deployment" "StatefulSet" "DaemonSet" -}}
+{{- range (lookup "apps/v1" $kind $.Release.Namespace "").items -}}
+{{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" . -}}
+{{- if and (eq $release $.Release.Name) (not (has .metadata.name (list $name (print $name "-backup")))) -}}
+{{- fail (printf "release %s: has the %s %s, which this upgrade would delete. If etcd is a dependency, upgrade the parent chart: docs/kubernetes/adopt.md#as-a-dependency. Otherwise keep nameOverride and fullnameOverride" $release $kind .metadata.name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Takes the context, once it has its StatefulSet. An adoption changes no option of etcd, so one that
+     is missing now means that values were left out. */}}
+{{- define "etcd.refuseOtherOptions" -}}
+{{- $ours := dict -}}
+{{- range (first .Owner.statefulSet.spec.template.spec.containers).env }}{{ $_ := set $ours .name (toString .value) }}{{ end -}}
+{{- $ofTheScripts := "^ETCD_(ON_K8S|START_FROM_SNAPSHOT|DISASTER_RECOVERY|INIT_SNAPSHOT.*|DISABLE_.*|CLUSTER_DOMAIN|INITIAL_CLUSTER.*|DATA_DIR|ADVERTISE_CLIENT_URLS|LISTEN_METRICS_URLS|LOG_LEVEL|AUTH_TOKEN)$" -}}
+{{- range (((.Live.spec).template).spec).containers -}}
+{{- range ternary .env list (eq .name "etcd") -}}
+{{- $name := eq .name "ETCD_ROOT_PASSWORD" | ternary "ETCD_ROOT_PASSWORD_FILE" .name -}}
+{{- if and (hasPrefix "ETCD_" $name) (not (regexMatch $ofTheScripts $name)) -}}
+{{- if or (not (hasKey $ours $name)) (and .value (not (hasSuffix "_FILE" $name)) (ne .value (get $ours $name))) -}}
+{{- fail (printf "%s: the pods have it, and these values change it or leave it out; keep your values with --values FILE or --reuse-values, and change them after the adoption" .name) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

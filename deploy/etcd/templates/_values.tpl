@@ -10,6 +10,7 @@
 
 {{/* The values as YAML, with the templates in them rendered. */}}
 {{- define "etcd.givenValues" -}}
+{{- include "etcd.refuseToReplaceParent" . -}}
 {{- $given := deepCopy .Values -}}
 {{- range $key := list "affinity" "auth" "commonAnnotations" "commonLabels" "extraDeploy" "extraEnvVars"
       "extraEnvVarsCM" "extraEnvVarsSecret" "extraVolumeClaimTemplates" "extraVolumeMounts" "extraVolumes"

@@ -44,6 +44,7 @@
 {{- if eq (toString $object.kind) "StatefulSet" -}}
 {{- include "etcd.completeStatefulSet" (list $context $object) -}}
 {{- include "etcd.refuseMounts" $object.spec -}}
+{{- include "etcd.refuseOtherOptions" $context -}}
 {{- else if and (eq (toString $object.kind) "PodDisruptionBudget") $owner.selectsComponent -}}
 {{- /* A pod that a Job of the former chart has left would make the budget refuse every eviction. */ -}}
 {{- $_ := set $object.spec.selector.matchLabels "app.kubernetes.io/component" "etcd" -}}

@@ -19,6 +19,7 @@ namespace quorate::cli::kubectl {
 namespace {
 
 constexpr const char* bitnami_container = "etcd";
+constexpr const char* release_annotation = "/metadata/annotations/meta.helm.sh~1release-name";
 constexpr const char* bitnami_data = "/bitnami/etcd/data";
 
 struct PodAdoptionArguments : CommonArguments {
@@ -30,13 +31,13 @@ struct PodAdoptionPlan {
     checkup::RunningEtcd etcd;
     bool removes_members = false;  // the pods have a hook, which does that in most images
     bool compacts = false;
+    bool is_dependency = false;
     std::string snapshots;
     Json values;
 };
 
 std::string release_of(const Cluster& cluster) {
-    const std::string name =
-        text_field(cluster.statefulset(), "/metadata/annotations/meta.helm.sh~1release-name");
+    const std::string name = text_field(cluster.statefulset(), release_annotation);
     return name.empty() ? "RELEASE" : name;
 }
 
@@ -98,6 +99,14 @@ Result<Json> values_to_add(const Cluster& cluster, const MemberStatus& status) {
     return values;
 }
 
+Result<bool> release_has_other_workloads(const Cluster& cluster) {
+    const Json all = QUORATE_TRY(cluster.get({"deployments,statefulsets,daemonsets"}));
+    return std::ranges::any_of(field(all, "/items"), [&](const Json& one) {
+        return text_field(one, release_annotation) == release_of(cluster) &&
+               text_field(one, "/metadata/name") != cluster.name();
+    });
+}
+
 Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
                                           const PodAdoptionArguments& arguments) {
     const std::string subject = "statefulset " + cluster.name();
@@ -125,6 +134,7 @@ Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
         field(container_named(set, bitnami_container), "/lifecycle/preStop").is_object();
     plan.compacts = pods.etcd().option("auto-compaction-retention", "0") != "0";
     plan.values = QUORATE_TRY(values_to_add(cluster, status));
+    plan.is_dependency = QUORATE_TRY(release_has_other_workloads(cluster));
     plan.snapshots =
         QUORATE_TRY(keep_snapshot(first, std::filesystem::absolute(arguments.snapshots, error)));
     return plan;
@@ -140,6 +150,7 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
                          {"etcd_version", to_text(status.version)},
                          {"db_size", status.db_size.value},
                          {"removes_members", plan.removes_members},
+                         {"is_dependency", plan.is_dependency},
                          {"snapshots", plan.snapshots},
                          {"findings", findings_json(checkup.findings)},
                          {"unchecked", findings_json(checkup.unchecked)},
@@ -159,18 +170,23 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
         std::cout << std::exchange(label, "          ") << evidence << "; " << next_step << "\n";
     std::cout << "writes    "
               << (members > 2 ? "go on"
-                              : "pause for each restart, since a quorum needs every member")
+                              : "pause for each restart, and leases of a few seconds may end")
               << "\nsnapshot  " << plan.snapshots << "\nlater     quorate.backup"
               << (plan.compacts ? "" : "; unless a client compacts, quorate.settings.compaction=on")
-              << "\nThe cluster was not changed. To adopt it, upgrade release "
-              << release_of(cluster)
-              << " to Quorate's chart etcd.\nKeep your values, and add these, below `etcd:` if the "
-                 "chart is a dependency:\n";
+              << "\nThe cluster was not changed. To adopt it, keep your values and add these:\n"
+              << (plan.is_dependency ? "  etcd:\n" : "");
+    const std::string indent = plan.is_dependency ? "    " : "  ";
     for (const auto& [section, values] : plan.values.items()) {
-        std::cout << "  " << section << ":\n";
+        std::cout << indent << section << ":\n";
         for (const auto& [name, value] : values.items())
-            std::cout << "    " << name << ": " << value << "\n";
+            std::cout << indent << "  " << name << ": " << value << "\n";
     }
+    std::cout
+        << (plan.is_dependency
+                ? "Then replace the dependency etcd in the chart of release " +
+                      release_of(cluster) + ", and upgrade with that chart:"
+                : "Then upgrade to Quorate's chart etcd, or replace the dependency if it is one:")
+        << "\n  docs/kubernetes/adopt.md\n";
     std::cout << std::flush;
 }
 
@@ -194,7 +210,9 @@ Exit name_rollback(const CommonArguments& arguments) {
                 "adopt undo: Helm does that. Find the last revision with the former "
                 "chart in helm history " +
                     release_of(*cluster) + space + ", and run helm rollback " +
-                    release_of(*cluster) + " REVISION" + space);
+                    release_of(*cluster) + " REVISION" + space +
+                    ". If one member has lost its data, you can instead remove it with etcdctl "
+                    "member remove, and delete its pod");
 }
 
 }  // namespace

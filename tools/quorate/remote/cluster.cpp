@@ -268,6 +268,8 @@ Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
                                   std::optional<Span> deadline) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
         return unavailable(trouble, pod.name);
+    if (text_field(pod.object, "/spec/containers/0/name") == "etcd")
+        return unavailable("it has the former chart's etcd, and no agent yet", pod.name);
     Words words = exec_words(pod, command, false);
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
     return output_of(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
