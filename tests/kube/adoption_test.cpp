@@ -124,7 +124,7 @@ class Adoption : public Lifecycle {
         EXPECT_TRUE(writes_->goes_on());
         EXPECT_EQ(writes_->missing(), "");
         EXPECT_TRUE(std::holds_alternative<Done>(clients()[0]->renew(lease, seconds(30))));
-        // A write that was not acknowledged may have happened too, so the revisions must tell.
+        // A write that was not acknowledged may have happened too, so the revisions must show it.
         const std::string last = revision_field + std::to_string(writes_->newest().value) + ",";
         std::string events;
         eventually([&] {

@@ -43,6 +43,18 @@ TEST(Adoption, DataThatIsNotTheMembersIsNeitherStartedNorMoved) {
     }
 }
 
+TEST(Adoption, ARemovalThatEtcdReportsIsRecordedOnlyInKubernetes) {
+    State state = before_its_first_start();
+    state.replica.condemned = true;
+    state.facts.last_exit = ChildExit{ExitClass::removed, 0, 0, ""};
+    EXPECT_EQ("X39 -> parked", moved(turn_replica(state)));
+    state.facts.record->home = "db/etcd";
+    const auto turn = turn_replica(state);
+    EXPECT_EQ("X40 WriteRecord -> examining", moved(turn));
+    EXPECT_EQ(VolumeClaim::expelled,
+              command_of<WriteRecord>(turn).record.replicas.find(Ordinal{0})->claim);
+}
+
 TEST(Adoption, AMemberIsAdoptedOnlyWhenItServes) {
     State state = test::state();
     own(state).claim = VolumeClaim::adopting;
