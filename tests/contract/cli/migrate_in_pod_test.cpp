@@ -219,8 +219,8 @@ struct FromDeployedEtcd : testing::Test {
         std::string urls;
         for (std::size_t i = 0; i < old.size(); ++i)
             urls += old.at(i).endpoint().client_url + " ";
-        const auto [ca, certificate, key] = *old.tls();
-        return {urls, "", ca, certificate, key};
+        const etcd::Tls tls = *old.tls();
+        return {urls, "", tls.ca, tls.cert, tls.key};
     }
     e2e::Writer::Clients clients() {
         e2e::Writer::Clients all;
