@@ -243,8 +243,10 @@ class Adoption : public Lifecycle {
             std::vector<std::jthread> threads;
             for (const auto& client : all)
                 threads.emplace_back([&] {
-                    for (; !stop.stop_requested(); std::this_thread::sleep_for(renewal_period))
+                    while (!stop.stop_requested()) {
                         std::ignore = client->renew(lease, seconds(1));
+                        std::this_thread::sleep_for(renewal_period);  // the rate of renewals
+                    }
                 });
             threads.emplace_back([&] { keep_watching(stop); });
             measure_pauses(stop);
@@ -255,7 +257,8 @@ class Adoption : public Lifecycle {
     // etcdctl ends its watch during any change of leader. Programs then go on from their last
     // event.
     void keep_watching(const std::stop_token& stop) {
-        for (Process watch; !stop.stop_requested(); std::this_thread::sleep_for(renewal_period)) {
+        for (Process watch; !stop.stop_requested();) {
+            std::this_thread::sleep_for(renewal_period);  // a client's pause before it retries
             if (watch.pid() != 0 && !watch.ended()) continue;
             const std::string events = text_of(dir_ / "events");
             const std::size_t at = events.rfind(revision_field);
@@ -269,7 +272,8 @@ class Adoption : public Lifecycle {
     void measure_pauses(const std::stop_token& stop) {
         using namespace std::chrono;
         auto last = steady_clock::now();
-        for (std::size_t seen = 0; !stop.stop_requested(); std::this_thread::sleep_for(10ms)) {
+        for (std::size_t seen = 0; !stop.stop_requested();) {
+            std::this_thread::sleep_for(10ms);  // the resolution of the measurement
             const auto now = steady_clock::now();
             if (std::exchange(seen, writes_->acknowledged()) != writes_->acknowledged()) last = now;
             longest_pause_ = std::max<std::int64_t>(longest_pause_, (now - last) / 1ms);
@@ -316,7 +320,8 @@ TEST_F(LongAdoption, WithAHookAndAPasswordGoesOnWhereverAPodIsKilled) {
         for (int kills = 0; kills < 3; ++kills) {
             pid_t agent = 0;
             cluster().await("an agent", [&] { return (agent = cluster().agent(ordinal)) != 0; });
-            std::this_thread::sleep_for(std::chrono::milliseconds(random() % 2'000));  // the moment
+            const std::chrono::milliseconds moment(random() % 2'000);
+            std::this_thread::sleep_for(moment);  // the kill must come at a random step
             ::kill(agent, SIGKILL);
         }
     await_adopted();

@@ -23,7 +23,6 @@
 namespace quorate::pod {
 namespace {
 
-// No event says that the API server is back, or that a member serves.
 constexpr std::chrono::milliseconds takeover_pause{200};
 constexpr Span takeover_call_deadline = seconds(2);
 
@@ -206,7 +205,7 @@ Result<void> take_over(const agent::AgentConfig& config, const kube::Client& cli
     };
     const auto pause_after = [&](const std::string& line) {
         print(line);
-        std::this_thread::sleep_for(takeover_pause);
+        std::this_thread::sleep_for(takeover_pause);  // no event says that a server is back
     };
     for (;;) {
         if (const auto read = read_kubernetes(facts, client, pod, store); !read) {
@@ -249,7 +248,7 @@ std::jthread enable_root_password(const agent::AgentConfig& config,
             const std::string line = done ? "" : text_of(done.error());
             if (!done && std::exchange(last_printed, line) != line)
                 warn("cannot turn authentication on yet: " + line);
-            std::this_thread::sleep_for(takeover_pause);
+            std::this_thread::sleep_for(takeover_pause);  // no event says that etcd serves
         }
     });
 }
