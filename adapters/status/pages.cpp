@@ -9,9 +9,7 @@ http::Page readiness(const State& state, const MemberStatus& own, Beside beside)
     if (is_ready(state, own) && beside == Beside::down)
         return {503, "etcd is ready, but the control plane is not running\n"};
     if (is_ready(state, own)) return {200, "ready\n"};
-    const auto& desired = state.facts.desired;
-    const bool in_order = desired && desired->policy == PodManagement::ordered;
-    if (in_order && awaits_peers(state, own)) return {200, "waiting for replicas to be created\n"};
+    if (passes_readiness_probe(state, own)) return {200, "waiting for replicas to be created\n"};
     if (state.facts.etcd_running && own.serves) return {503, std::string(content_in_doubt_page)};
     return {503, "not ready\n"};
 }

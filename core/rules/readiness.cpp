@@ -33,13 +33,24 @@ bool others_found(const ClusterRecord& record, Ordinal self) {
     return static_cast<std::size_t>(started) < quorum(record.founders.size());
 }
 
+bool none_has_served_for_long(const State& state) {
+    const Facts& facts = state.facts;
+    return facts.none_serves_since &&
+           state.now >= *facts.none_serves_since + facts.settings.policy.quorum_lost_after;
+}
+
+// Without a record, only an adoption explains data that no agent has stamped.
+bool adoption_may_be_under_way(const Facts& facts) {
+    if (const auto& known = newest_record(facts)) return is_adopting(known);
+    return facts.disk && facts.disk->shape != DiskShape::empty && !facts.disk->identity;
+}
+
 // The only founder has run before and cannot serve, or its volume cannot be used. So other members
 // may have been added since this record was written.
 bool others_joined(const State& state) {
     const Facts& facts = state.facts;
     const bool has_run = facts.etcd_running || state.replica.phase == ReplicaPhase::parked;
-    return has_run && facts.none_serves_since &&
-           state.now >= *facts.none_serves_since + facts.settings.policy.quorum_lost_after;
+    return has_run && none_has_served_for_long(state);
 }
 
 // After all replicas were stopped, the members up to this one are no quorum, so they cannot serve
@@ -65,6 +76,8 @@ bool awaits_peers(const State& state, const MemberStatus& newest) {
     const Facts& facts = state.facts;
     const auto& known = newest_record(facts);
     if (is_ready(state, newest)) return false;
+    // The rollout would go on to a pod without an agent, which stops whatever the quorum needs.
+    if (adoption_may_be_under_way(facts) && !none_has_served_for_long(state)) return false;
     // The record may be on the volume of a replica that is created later.
     if (!known) return state.replica.phase == ReplicaPhase::parked && facts.record_known;
     const Ordinal self = facts.settings.self;
@@ -86,6 +99,12 @@ bool awaits_peers(const State& state, const MemberStatus& newest) {
         return !some_member_serves(facts) || peers_doubt_some_member(state);
     // If other members serve, the replicas below this one exist already.
     return facts.etcd_running && too_few_so_far(record, self) && !some_member_serves(facts);
+}
+
+bool passes_readiness_probe(const State& state, const MemberStatus& newest) {
+    const auto& desired = state.facts.desired;
+    const bool in_order = desired && desired->policy == PodManagement::ordered;
+    return is_ready(state, newest) || (in_order && awaits_peers(state, newest));
 }
 
 bool is_unread(const State& state) {

@@ -18,6 +18,9 @@ bool is_ready(const State& state, const MemberStatus& newest);
 // So this one is reported ready; otherwise the others would never be created.
 bool awaits_peers(const State& state, const MemberStatus& newest);
 
+// What Kubernetes is told: ready, or awaits peers in a StatefulSet that starts them in order.
+bool passes_readiness_probe(const State& state, const MemberStatus& newest);
+
 // The volume cannot be read, so its content is unknown. No etcd runs on it, and nothing is moved
 // away. The agent examines it again and again, but only a person can repair it.
 bool is_unread(const State& state);

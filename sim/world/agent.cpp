@@ -340,8 +340,8 @@ void Agent::release(std::span<const Command> commands) {
 }
 
 bool Agent::says_ready() const { return alive_ && !frozen_ && is_ready(state(), own_status()); }
-bool Agent::awaits_peers() const {
-    return alive_ && !frozen_ && quorate::awaits_peers(state(), own_status());
+bool Agent::passes_readiness_probe() const {
+    return alive_ && !frozen_ && quorate::passes_readiness_probe(state(), own_status());
 }
 const MemberStatus& Agent::own_status() const {
     static const MemberStatus unknown;

@@ -133,7 +133,7 @@ class Agent final : private PartOfWorld,
 
     // Readiness as its status reports it. Both are false while the agent is stopped.
     bool says_ready() const;
-    bool awaits_peers() const;
+    bool passes_readiness_probe() const;
 
     // The number of decisions, for the report of the run.
     std::uint64_t decisions() const { return decisions_; }

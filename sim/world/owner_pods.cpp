@@ -89,6 +89,10 @@ void Owner::tick_pods() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         keep_etcd_running(o);
         take_over(o);
+        // As the status asks: the next start writes the record again.
+        if (habit == OwnerHabit::finishes && !has_finished_ && !world_.store.record &&
+            world_.parked(o, "but no cluster record"))
+            world_.crash_agent(o);
     }
     has_finished_ = has_finished_ || !has_members();
 }

@@ -260,7 +260,7 @@ bool World::ready(std::uint8_t o) {
     if (owner.runs_pod(o))
         return cluster.serves(o) || store.desired.policy == PodManagement::ordered;
     const Agent& agent = *agents[o];
-    const bool truth = !pods[o].shadowed && (agent.says_ready() || agent.awaits_peers());
+    const bool truth = !pods[o].shadowed && agent.passes_readiness_probe();
     const std::optional<bool> said = host.readiness[o];
     if (said && *said != truth) faults.felt(Fault::readiness);
     return said.value_or(truth);

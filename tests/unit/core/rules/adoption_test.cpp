@@ -7,6 +7,7 @@
 #include "core/rules/checkup/adoptable.hpp"
 #include "core/rules/handover.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/readiness.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::adoption {
@@ -26,6 +27,17 @@ State before_its_first_start() {
 
 TEST(Adoption, AVolumeWithoutAnIdentityIsKnownByItsMember) {
     EXPECT_EQ("X28 -> claiming", moved(turn_replica(before_its_first_start())));
+}
+
+TEST(Adoption, AReplicaThatDoesNotServeHoldsTheRolloutUpWhileOthersServe) {
+    State state = before_its_first_start();
+    state.facts.desired->policy = PodManagement::ordered;
+    state.facts.record.reset();
+    state.replica.phase = ReplicaPhase::parked;
+    EXPECT_FALSE(passes_readiness_probe(state, {}));
+    state.facts.none_serves_since = state.now;
+    state.now = state.now + state.facts.settings.policy.quorum_lost_after;
+    EXPECT_TRUE(passes_readiness_probe(state, {})) << "the quorum may need a pod that comes later";
 }
 
 TEST(Adoption, DataThatIsNotTheMembersIsNeitherStartedNorMoved) {
