@@ -157,12 +157,14 @@ std::optional<Ordinal> knows_a_cluster(const Facts& facts) {
     return std::nullopt;
 }
 
-bool knows_a_newer_record(const Facts& facts) {
+bool knows_a_newer_record(const Facts& facts, Instant now) {
     if (!facts.record || !is_founded(*facts.record)) return false;
     return std::any_of(facts.peers.begin(), facts.peers.end(), [&](const auto& peer) {
         const PeerReport& report = peer.second.report;
-        return has_reported(facts, peer.first) && report.founded == facts.record->lineage &&
-               report.record > facts.record->revision;
+        const bool has_left = facts.desired && !facts.desired->includes(peer.first) &&
+                              now >= peer.second.at + facts.settings.policy.unresponsive_after;
+        return has_reported(facts, peer.first) && !has_left &&
+               report.founded == facts.record->lineage && report.record > facts.record->revision;
     });
 }
 

@@ -59,8 +59,8 @@ bool can_report(const Facts& facts, const Lineage& last_reported);
 std::optional<Ordinal> knows_a_cluster(const Facts& facts);
 
 // Another agent knows a newer record of this cluster than the store holds. That agent puts it back
-// (S3).
-bool knows_a_newer_record(const Facts& facts);
+// (S3), unless it is no longer desired and has fallen silent.
+bool knows_a_newer_record(const Facts& facts, Instant now);
 
 // What this agent reports of its volume. A volume that went back, or belongs to another replica,
 // does not start, so its end does not count; that a quorum had its entries still does.

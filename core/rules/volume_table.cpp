@@ -441,7 +441,7 @@ bool memory_is_awaited(const Case& volume) {
 // An old record may be from before the first start, and then an empty volume seems unused.
 bool record_may_be_old(const Case& volume) {
     return etcd_may_start(volume) && !has_data(volume.state().facts) &&
-           knows_a_newer_record(volume.state().facts);
+           knows_a_newer_record(volume.state().facts, volume.state().now);
 }
 
 bool data_does_not_continue(const Case& volume) {
@@ -560,7 +560,7 @@ constexpr std::array table{
     waits<founding_cannot_be_recorded>     ("the record cannot be written right now"),
     row  <cluster_may_be_founded>          (X22, report_empty, "there is no cluster yet; writes to the record that this volume is empty"),
     parks<data_has_no_record>              (X23, "there is etcd data on this volume but no cluster record",
-                                                 "restore the record, or move the data away if you intend to create a new cluster"),
+                                                 "restore the record; during an adoption, restart this agent instead. Move the data away only if you intend to create a new cluster"),
     parks<only_copy_does_not_continue>     (X24, "the only member's volume cannot be used; the data was left in place", restore_last_copy, discontinuity_alone),
     row  <data_does_not_continue>          (X25, set_aside, "the volume does not hold this replica's latest data; sets the data aside", discontinuity_in_full),
     parks<only_copy_is_gone>               (X26, "the only member's volume is empty", restore_last_copy),
