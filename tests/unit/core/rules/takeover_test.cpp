@@ -72,6 +72,15 @@ TEST(Takeover, AfterARollbackTheMembersAreForeignAgainUnderTheirNewIds) {
     EXPECT_EQ("foreign:200 foreign:201 adopting:202 ", claims_written(facts));
 }
 
+TEST(Takeover, ALearnerThatAnAgentHasAddedIsNoForeignMember) {
+    TakeoverFacts facts = first_pod();
+    facts.list->members.pop_back();
+    facts.record = record_after_takeover(facts);
+    facts.list->members.push_back(listed(2));
+    facts.list->members.back().learner = true;
+    EXPECT_EQ(TakeoverStep::start_agent, step_of(facts));
+}
+
 TEST(Takeover, AnEmptyVolumeWithATokenFoundsNothing) {
     TakeoverFacts facts = first_pod();
     facts.disk = {};
