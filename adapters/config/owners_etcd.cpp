@@ -255,6 +255,18 @@ std::string OwnersEtcd::client_url() const {
     return etcd::url_for_others(items_of(option("advertise-client-urls", "http://localhost:2379")));
 }
 
+Result<ReplicaAddress> OwnersEtcd::address() const {
+    const std::string where = config_file_.empty() ? start_.unit : config_file_.string();
+    for (const std::string name : {"name", "initial-advertise-peer-urls", "advertise-client-urls"})
+        if (option(name).empty())
+            return refused(name + " is not set; a new member needs it", where);
+    const ReplicaAddress own{option("name"), option("initial-advertise-peer-urls"), client_url()};
+    if (items_of(own.peer_url).size() > 1)
+        return refused("initial-advertise-peer-urls is " + own.peer_url + "; keep one", where);
+    QUORATE_TRY(check_urls(own));
+    return own;
+}
+
 std::set<std::filesystem::path> OwnersEtcd::certificate_files() const {
     std::set<std::filesystem::path> files{start_.access.cacert, start_.access.cert};
     for (const std::string prefix : {"", "peer-"})
@@ -318,6 +330,12 @@ Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart
     return replace_file(layout.owners_start(), json_lines(start) + "\n");
 }
 
+Result<void> check_urls(const ReplicaAddress& member) {
+    for (const std::string& url : {member.peer_url, member.client_url})
+        QUORATE_TRY(etcd::parse_url(url));
+    return {};
+}
+
 Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& layout) {
     using Addresses = std::vector<ReplicaAddress>;
     const auto read = QUORATE_TRY(read_as_json<Addresses>(layout.adopted_members()));
@@ -325,8 +343,7 @@ Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& 
     if (members.size() > limits::replicas_max)
         return refused("lists too many members", layout.adopted_members());
     for (const ReplicaAddress& member : members)
-        for (const std::string& url : {member.peer_url, member.client_url})
-            QUORATE_TRY(etcd::parse_url(url));
+        if (!member.name.empty()) QUORATE_TRY(check_urls(member));
     return members;
 }
 

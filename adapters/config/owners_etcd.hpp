@@ -68,6 +68,7 @@ class OwnersEtcd {
     std::filesystem::path data_directory() const;
     std::filesystem::path wal_directory() const;  // empty: the log is in the data directory
     std::string client_url() const;
+    Result<ReplicaAddress> address() const;  // that a new member gets; refused: it is not set
     std::set<std::filesystem::path> certificate_files() const;  // of etcd and of the agents
 
     // The options on which rules of the core depend, as arguments: the quota and the compaction.
@@ -100,7 +101,9 @@ class OwnersEtcd {
 Result<std::optional<OwnersEtcd>> read_owners_etcd(const machine::Layout& layout);
 Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart& start);
 
-// The members as they were adopted, by ordinal; none: the cluster is not an adopted one.
+Result<void> check_urls(const ReplicaAddress& member);
+
+// As consensus::AdoptedMembers; none: the cluster is not an adopted one.
 Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& layout);
 Result<void> write_adopted_members(const machine::Layout& layout,
                                    const std::vector<ReplicaAddress>& members);

@@ -122,4 +122,11 @@ Result<void> UserAdmin::disable_authentication() const {
     return {};
 }
 
+Result<void> UserAdmin::require_root_password(const std::string& password) const {
+    QUORATE_TRY(add_user(root, password));
+    QUORATE_TRY(add_role(root));
+    QUORATE_TRY(grant_role(root, root));
+    return enable_authentication();
+}
+
 }  // namespace quorate::etcd

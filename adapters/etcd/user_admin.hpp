@@ -41,6 +41,8 @@ class UserAdmin {
 
     Result<void> enable_authentication() const;
     Result<void> disable_authentication() const;
+    // Adds the user root with its role, and turns authentication on.
+    Result<void> require_root_password(const std::string& password) const;
 
   private:
     UserAdmin(std::shared_ptr<Link> link, std::string url)

@@ -286,6 +286,15 @@ Result<Answer> Client::patch_status(const Resource& resource, const Json& patch,
                                deadline, "application/strategic-merge-patch+json"});
 }
 
+Result<Json> Client::read_pod(const std::string& space, const std::string& name,
+                              Span deadline) const {
+    const Resource pod{"v1", "pods", space, name};
+    const Answer answer = QUORATE_TRY(patch_status(pod, Json::object(), deadline));
+    if (answer.status == 404) return Json();
+    if (!answer.ok()) return tl::unexpected(failure_of(answer, pod));
+    return answer.body;
+}
+
 Result<Answer> Client::remove(const Resource& resource, Span deadline) const {
     return connections_->call({"DELETE", path_of(resource, false), {}, deadline});
 }

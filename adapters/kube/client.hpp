@@ -68,6 +68,10 @@ class Client {
     // are. If it has a metadata uid, the API refuses it (422) unless the object has the same uid.
     Result<Answer> patch_status(const Resource& resource, const Json& patch, Span deadline) const;
 
+    // Null: there is no such pod. The agents' only right on pods is to patch their status; an empty
+    // patch changes nothing and answers with the pod.
+    Result<Json> read_pod(const std::string& space, const std::string& name, Span deadline) const;
+
     Result<Answer> remove(const Resource& resource, Span deadline) const;
 
     // Calls `on_change` for each change of one object after `resource_version`, until the server

@@ -41,16 +41,9 @@ Result<StopTerms> Termination::terms() {
     return StopTerms{yields ? StopTiming::not_yet : StopTiming::when_quorum_allows, desired};
 }
 
-// Null: there is no such pod. The agents' only right on pods is to patch their status; an empty
-// patch changes nothing and answers with the pod.
 Result<Json> Termination::read_pod(std::uint32_t ordinal) const {
-    const Resource pod{"v1", "pods", names_.space,
-                       names_.statefulset + "-" + std::to_string(ordinal)};
-    const Answer answer =
-        QUORATE_TRY(client_->patch_status(pod, Json::object(), termination_call_deadline));
-    if (answer.status == 404) return Json();
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, pod));
-    return answer.body;
+    return client_->read_pod(names_.space, names_.statefulset + "-" + std::to_string(ordinal),
+                             termination_call_deadline);
 }
 
 // With OrderedReady this pod would not be created again while a lower one terminates, and that one

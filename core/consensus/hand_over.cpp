@@ -54,6 +54,8 @@ void unlist_adopter(Ordinal replica, SharedState& state) {
     entry = foreign_entry({entry.member_id, {}, entry.high_water, entry.etcd_version});
 }
 
+std::string scheme_of(const std::string& url) { return url.substr(0, url.find(':')); }
+
 }  // namespace
 
 std::optional<Refused> hand_over(const HandOver& change, const Asker& asker, SharedState& state) {
@@ -95,6 +97,34 @@ Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const HandOver& 
 bool has_another_agent(const SharedState& state, Ordinal self) {
     return std::ranges::any_of(state.servers,
                                [&](const auto& server) { return server.first != self; });
+}
+
+// etcd would take a member with another scheme, which then never gets a snapshot.
+std::string refusal_of_new_member(const ReplicaAddress& member, const AdoptedMembers& members,
+                                  const SharedState& state) {
+    if (is_adopting(state.record)) return "not all members are adopted; adopt them first";
+    for (const auto& [replica, server] : state.servers) {
+        if (replica.value >= members.size()) continue;
+        const ReplicaAddress& other = members[replica.value];
+        if (other.name != server.name || other == member) continue;
+        const std::string urls =
+            "member " + other.name + " has the URLs " + other.peer_url + " and " + other.client_url;
+        if (other.name == member.name || other.peer_url == member.peer_url)
+            return urls + "; give this one the same name and URLs, or run quorate server remove " +
+                   other.name + " first";
+        if (scheme_of(other.peer_url) != scheme_of(member.peer_url) ||
+            scheme_of(other.client_url) != scheme_of(member.client_url))
+            return urls + "; give this one TLS on the same ports";
+    }
+    return {};
+}
+
+AdoptedMembers with_member(AdoptedMembers members, Ordinal replica, const ReplicaAddress& member) {
+    for (ReplicaAddress& other : members)
+        if (other.name == member.name || other.peer_url == member.peer_url) other = {};
+    members.resize(std::max<std::size_t>(members.size(), replica.value + 1));
+    members[replica.value] = member;
+    return members;
 }
 
 }  // namespace quorate::consensus

@@ -7,6 +7,7 @@
 
 #include "core/consensus/acceptor.hpp"
 #include "core/consensus/change.hpp"
+#include "core/model/policy.hpp"
 
 namespace quorate::consensus {
 
@@ -18,5 +19,15 @@ Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const HandOver& 
 
 // The agent of another replica runs, or is about to.
 bool has_another_agent(const SharedState& state, Ordinal self);
+
+// The members of an adopted cluster by ordinal. One without a name stands for a vacant ordinal, and
+// a removed one stays until its ordinal or its name is used again.
+using AdoptedMembers = std::vector<ReplicaAddress>;
+
+// Why an adopted cluster cannot take this member, with the next step; empty: it can.
+std::string refusal_of_new_member(const ReplicaAddress& member, const AdoptedMembers& members,
+                                  const SharedState& state);
+
+AdoptedMembers with_member(AdoptedMembers members, Ordinal replica, const ReplicaAddress& member);
 
 }  // namespace quorate::consensus

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/consensus/contacts.hpp"
+#include "core/model/policy.hpp"
 
 namespace quorate::consensus {
 
@@ -51,8 +52,9 @@ struct JoinRequest {
     ServerId id;
     std::string address;  // as in a Greeting
     Version etcd;
-    std::vector<std::string> settings;      // KEY=VALUE, as a person gave them
-    std::optional<HandOver> handover = {};  // of a machine with a member of an adopted cluster
+    std::vector<std::string> settings;          // KEY=VALUE, as a person gave them
+    std::optional<HandOver> handover = {};      // of a machine with a member of an adopted cluster
+    std::optional<ReplicaAddress> member = {};  // of a new member, as its owner's unit has it
 };
 struct JoinReply {
     std::string refusal;  // empty: the server is listed in `chosen`

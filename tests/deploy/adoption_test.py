@@ -45,6 +45,7 @@ for n in $(seq 1000000); do
     sleep 0.05
 done
 """
+CLIENTS_KEYS = "export ETCDCTL_CACERT=/etc/owner/ca.crt ETCDCTL_CERT=/etc/owner/own.crt ETCDCTL_KEY=/etc/owner/own.key\n"
 PATRONI = """scope: pg
 name: n1
 restapi: {listen: "0.0.0.0:8008", connect_address: "d:8008"}
@@ -97,18 +98,23 @@ class WithOwnersEtcd(WithMachines):
                 (server.root / folder / program.name).unlink(missing_ok=True)
                 shutil.copy(program, server.root / folder)
 
+    def write_unit(self, server, release, flags, files):
+        self.install_etcd(server, release)
+        for path, text in {"etc/default/etcd": "", "etc/systemd/system/etcd.service": UNIT.format(flags=flags),
+                           **files}.items():
+            (server.root / path).write_text(text)
+        server.must(f"id etcd || useradd --system etcd; install -d -o etcd -m 700 {DATA}; systemctl daemon-reload")
+
+    def use_endpoints(self, scheme):
+        endpoints = ",".join(f"{scheme}://{ADDRESSES[server.name]}:2379" for server in self.servers)
+        self.client_settings = f"export ETCDCTL_ENDPOINTS={endpoints}\n"
+
     def start_etcd(self, release, files_of, client="http"):
         """files_of: gives the flags of a server's unit, and further files by their paths."""
         for server in self.servers:
-            self.install_etcd(server, release)
-            flags, files = files_of(server)
-            for path, text in {"etc/default/etcd": "", "etc/systemd/system/etcd.service": UNIT.format(flags=flags),
-                               **files}.items():
-                (server.root / path).write_text(text)
-            server.must(f"id etcd || useradd --system etcd; install -d -o etcd -m 700 {DATA}; systemctl daemon-reload;"
-                        "systemctl --quiet enable etcd; systemctl --no-block start etcd")
-        endpoints = ",".join(f"{client}://{ADDRESSES[server.name]}:2379" for server in self.servers)
-        self.client_settings = f"export ETCDCTL_ENDPOINTS={endpoints}\n"
+            self.write_unit(server, release, *files_of(server))
+            server.must("systemctl --quiet enable etcd; systemctl --no-block start etcd")
+        self.use_endpoints(client)
         for server in self.servers:
             until("etcd", lambda: server.attempt("systemctl is-active etcd").returncode == 0)
 
@@ -126,6 +132,20 @@ class WithOwnersEtcd(WithMachines):
                 "-CAkey", folder / "ca.key", "-addext", f"subjectAltName=DNS:{name},IP:{ADDRESSES[name]}",
                 "-addext", "basicConstraints=CA:FALSE", "-keyout", pki / "own.key", "-out", pki / "own.crt")
             (pki / "own.key").chmod(0o644)
+
+    def files_with_the_owners_ca(self):
+        """For start_etcd(): both ports want certificates, and tokens are JWT."""
+        def files_of(server):
+            tls = {f"{side}{name}": value for side in ("", "peer-") for name, value in (
+                ("cert-file", "/etc/owner/own.crt"), ("key-file", "/etc/owner/own.key"),
+                ("trusted-ca-file", "/etc/owner/ca.crt"), ("client-cert-auth", "true"))}
+            jwt = "jwt,pub-key=/etc/owner/jwt.pub,priv-key=/etc/owner/jwt.key,sign-method=RS256,ttl=1h"
+            options = {**self.options_of(server, "https", "https"), **tls, "auth-token": jwt, "bcrypt-cost": "4"}
+            return as_flags(options), {"etc/owner/jwt.key": key, "etc/owner/jwt.pub": public, "root/password": "secret\n"}
+        self.make_certificates()
+        key = self.d.must("openssl genrsa -traditional | tee /root/jwt.key")
+        public = self.d.must("openssl rsa -pubout -in /root/jwt.key")
+        return files_of
 
     def start_client(self):
         (self.d.root / "root/client").write_text(self.client_settings + CLIENT)
@@ -252,19 +272,8 @@ class Shapes(WithOwnersEtcd):
             server.must("ls -l /proc/$(pgrep --exact etcd)/fd | grep --quiet /srv/fast/wal/")
 
     def start_with_the_owners_ca_and_a_password(self, release):
-        def files_of(server):
-            tls = {f"{side}{name}": value for side in ("", "peer-") for name, value in (
-                ("cert-file", "/etc/owner/own.crt"), ("key-file", "/etc/owner/own.key"),
-                ("trusted-ca-file", "/etc/owner/ca.crt"), ("client-cert-auth", "true"))}
-            jwt = "jwt,pub-key=/etc/owner/jwt.pub,priv-key=/etc/owner/jwt.key,sign-method=RS256,ttl=1h"
-            options = {**self.options_of(server, "https", "https"), **tls, "auth-token": jwt, "bcrypt-cost": "4"}
-            return as_flags(options), {"etc/owner/jwt.key": key, "etc/owner/jwt.pub": public, "root/password": "secret\n"}
-        self.make_certificates()
-        key = self.d.must("openssl genrsa -traditional | tee /root/jwt.key")
-        public = self.d.must("openssl rsa -pubout -in /root/jwt.key")
-        self.start_etcd(release, files_of, client="https")
-        self.client_settings += "cd /etc/owner; export ETCDCTL_CACERT=$PWD/ca.crt ETCDCTL_CERT=$PWD/own.crt " \
-                                "ETCDCTL_KEY=$PWD/own.key; cd /root\n"
+        self.start_etcd(release, self.files_with_the_owners_ca(), client="https")
+        self.client_settings += CLIENTS_KEYS
         for words in ("user add root:secret", "user grant-role root root", "auth enable"):
             self.etcdctl(words)
         self.client_settings += "export ETCDCTL_USER=root:secret\n"
@@ -355,6 +364,90 @@ class Shapes(WithOwnersEtcd):
             self.await_steady()
             self.undo()
         self.assert_client_lost_nothing()
+
+
+class NewMembers(WithOwnersEtcd):
+    def write_plain_unit(self, server, **changes):
+        options = {**self.options_of(server), **changes}
+        self.write_unit(server, "3.5", "", {"etc/default/etcd": as_variables(options)})
+
+    def command_to_add(self):
+        return re.search(r"sudo quorate adopt add .*", self.a.must("quorate token create")).group(0)
+
+    def adopt_plain_etcd(self, *servers):
+        self.servers = servers
+        self.start_etcd("3.5", lambda one: ("", {"etc/default/etcd": as_variables(self.options_of(one))}))
+        self.etcdctl("put greeting hello")
+        self.adopt()
+
+    def test_a_new_cluster_has_the_owners_ca_password_and_names(self):
+        files_of = self.files_with_the_owners_ca()
+        for server in self.servers:
+            self.write_unit(server, "3.6", *files_of(server))
+        (found,) = commands_in("docs/servers/adopt.md", "## A new cluster")
+        printed = self.a.must(found + " --user root --password-file /root/password")
+        self.use_endpoints("https")
+        self.client_settings += CLIENTS_KEYS
+        for server in (self.b, self.c):
+            server.must(re.search(r"sudo quorate adopt add .*", printed).group(0).replace("FILE", "/root/password"))
+        self.assertIn("denied", self.d.attempt(self.client_settings + "etcdctl put a b").stderr)
+        self.client_settings += "export ETCDCTL_USER=root:secret\n"
+        self.await_steady()
+        self.assertIn("pg_c, https://c:2380, https://10.77.0.3:2379", self.member_list())
+        self.start_client()
+        self.destroy_data(self.a)
+        self.undo()
+        self.assert_client_lost_nothing()
+
+    def test_an_adopted_cluster_grows_and_replaces_a_machine_under_another_name(self):
+        self.adopt_plain_etcd(self.a, self.b)
+        etcd = self.a.must("pgrep --exact etcd")
+        self.start_client()
+        self.write_plain_unit(self.c)
+        self.c.must(self.command_to_add())
+        self.await_voters(["pg_a", "pg_b", "pg_c"])
+        self.a.must("quorate server remove pg_b")
+        self.b.must("quorate adopt undo")
+        self.write_plain_unit(self.b, name="z")
+        self.assertIn("holds data", self.b.attempt(self.command_to_add()).stderr)
+        self.b.must(f"mv {DATA}/member /root; {self.command_to_add()}")
+        self.await_voters(["pg_a", "pg_c", "z"])
+        self.assertEqual(self.a.must("pgrep --exact etcd"), etcd)
+
+        # By name it is the third member now, and it has the second ordinal.
+        self.undo([self.b])
+        token = self.a.must("quorate token create").split("\n")[1]
+        self.b.must(printed_command(self.b.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+        self.await_voters(["pg_a", "pg_c", "z"])
+        self.assert_client_lost_nothing()
+
+    def test_a_machine_that_is_installed_anew_gets_its_place_back_wherever_the_command_is_killed(self):
+        self.adopt_plain_etcd(self.a, self.b, self.c)
+        self.start_client()
+        for seconds in (0.1, 0.3, 0.6, 0.9, 1.5):
+            before = self.member_ids()
+            self.c.must(f"systemctl stop etcd; rm -r {DROP_IN} /etc/quorate /var/lib/quorate {DATA}/*; systemctl daemon-reload")
+            add = self.command_to_add().removeprefix("sudo ")
+            self.c.attempt(f"timeout --signal KILL {seconds} {add}")
+            self.c.must(add)
+            self.await_steady()
+            self.assertEqual(len(self.member_ids() & before), 2)
+        self.assert_client_lost_nothing()
+
+    def test_each_refusal_of_a_new_member_leaves_its_unit_as_it_was(self):
+        self.adopt_plain_etcd(self.a, self.b)
+        members, add = self.member_list(), self.command_to_add()
+        for changes, text in (({"name": ""}, "name is not set"), ({"name": "pg_b"}, "the same name and URLs"),
+                              ({"initial-advertise-peer-urls": "https://c:2380"}, "TLS on the same ports"),
+                              ({"force-new-cluster": "true"}, "force-new-cluster"),
+                              ({"data-dir": "/usr/etcd"}, "cannot start")):
+            self.write_plain_unit(self.c, **changes)
+            self.assert_refused(self.c, add, text)
+        self.write_plain_unit(self.c)
+        self.assert_refused(self.c, re.sub("--join-token .*", "--join-token 0123456789abcdef", add), "token")
+        self.assertIn("quorate adopt add", self.c.attempt(
+            re.sub("adopt add --unit \\S+", "server install --etcd /usr/local/bin/etcd", add).replace("join-", "")).stderr)
+        self.assertEqual(self.member_list(), members)
 
 
 class Clients(WithOwnersEtcd):

@@ -213,10 +213,7 @@ class Adoption : public Lifecycle {
 
     void enable_password() {
         const auto users = etcd::UserAdmin::at({url_of(0), tls()});
-        ASSERT_TRUE(eventually([&] {
-            return users->add_user(etcd::root, "secret") &&
-                   users->grant_role(etcd::root, etcd::root) && users->enable_authentication();
-        }));
+        ASSERT_TRUE(eventually([&] { return users->require_root_password("secret").has_value(); }));
     }
 
     std::optional<etcd::Login> login() const {

@@ -50,17 +50,13 @@ Result<void> retire_former_notes(const agent::AgentConfig& config) {
     return {};
 }
 
-// The agents' only right on pods is to patch their status; an empty patch answers with the pod.
 Result<bool> pod_lacks_agent(const kube::Client& client, const Pod& pod, Ordinal replica) {
-    const kube::Resource other{"v1", "pods", pod.names.space,
-                               Pod{pod.names, pod.service, replica}.name()};
-    const kube::Answer answer =
-        QUORATE_TRY(client.patch_status(other, kube::Json::object(), takeover_call_deadline));
-    if (answer.status == 404) return false;
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, other));
-    return std::ranges::none_of(field(answer.body, "/spec/containers"), [](const auto& container) {
+    const kube::Json other = QUORATE_TRY(client.read_pod(
+        pod.names.space, Pod{pod.names, pod.service, replica}.name(), takeover_call_deadline));
+    const auto is_agent = [](const auto& container) {
         return text_field(container, "/name") == "quorate";
-    });
+    };
+    return !other.is_null() && std::ranges::none_of(field(other, "/spec/containers"), is_agent);
 }
 
 Result<void> read_kubernetes(TakeoverFacts& facts, const kube::Client& client, const Pod& pod,
@@ -138,10 +134,7 @@ Result<bool> try_to_enable_root_password(const agent::EtcdKeys& keys, const std:
     const auto* status = std::get_if<etcd::AuthStatus>(&answer);
     if (status == nullptr || status->enabled) return status != nullptr;
     const auto users = QUORATE_TRY(etcd::UserAdmin::at({url, keys.client}));
-    QUORATE_TRY(users.add_user(etcd::root, keys.login->password));
-    QUORATE_TRY(users.add_role(etcd::root));
-    QUORATE_TRY(users.grant_role(etcd::root, etcd::root));
-    QUORATE_TRY(users.enable_authentication());
+    QUORATE_TRY(users.require_root_password(keys.login->password));
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/joining.hpp"
+#include "adapters/places/server/server.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/calls.hpp"
 #include "core/consensus/hand_over.hpp"
@@ -133,8 +134,10 @@ Result<void> ask_for_handover(const machine::Layout& layout, const ServerOptions
     change.id = local ? local->self.id : consensus::ServerId{random_number()};
     if (local && ask_view(layout)) return ask_own_server(layout, change);
 
+    ServerOptions asking = options;
+    if (local) asking.doors = known_doors({local->self, options, local->addresses});
     const consensus::JoinReply reply = QUORATE_TRY(ask_any_door(
-        options, token,
+        asking, token,
         {options.name, change.id, advertised_address(options), change.member.version, {}, change}));
     const auto self = server_with_id(reply.chosen->state, change.id);
     if (change.claim != VolumeClaim::adopting || !self || (local && local->self == *self))

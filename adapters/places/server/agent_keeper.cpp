@@ -53,6 +53,10 @@ void AgentKeeper::start() {
     probe();
 }
 
+void AgentKeeper::restart() {
+    if (agent_ && !stopped_) is_restarting_ = agent_->signal(SIGKILL).has_value();
+}
+
 void AgentKeeper::spawn() {
     process::Spec spec;
     spec.program = own_program();
@@ -79,7 +83,8 @@ void AgentKeeper::exited(const ChildExit& exit) {
     agent_.reset();
     if (stopped_) return stopped_();
     const Span lived = clock::since_boot() - spawned_at_;
-    if (is_orderly && lived >= started_well) return spawn();
+    if (std::exchange(is_restarting_, false) || (is_orderly && lived >= started_well))
+        return spawn();
 
     const agent::Choices choices = choices_in(layout_);
     backoff_ = lived >= lived_well || backoff_ == Span{}

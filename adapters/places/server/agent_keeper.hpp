@@ -30,6 +30,8 @@ class AgentKeeper {
     AgentKeeper(Loop& loop, machine::Layout layout, Ordinal self, Hooks hooks);
 
     void start();  // does nothing after the first time
+    // Replaces an agent that runs. Its etcd keeps running.
+    void restart();
     // Lets the agent stop its etcd, and kills it after the grace period, or at the second call.
     void stop(std::function<void()> then);
     // Ends the agent at once. Its etcd keeps running.
@@ -49,6 +51,7 @@ class AgentKeeper {
     std::unique_ptr<process::Child> tuner_;  // quorate server tune
     Instant tunes_again_at_;
     bool has_started_ = false;
+    bool is_restarting_ = false;
     std::function<void()> stopped_;  // set once it is to stop
     Instant spawned_at_;
     Span backoff_;

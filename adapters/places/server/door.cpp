@@ -14,6 +14,7 @@
 #include "adapters/process/log_file.hpp"
 #include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
+#include "core/consensus/hand_over.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -130,24 +131,34 @@ Result<void> check_settings_agree(const std::vector<std::string>& given,
     return {};
 }
 
-// An adopted cluster has addresses for its first members only. A handover gets its replica here,
-// because the applicant knows only the members that are left.
-Result<void> fit_to_adopted_members(const machine::Layout& layout,
-                                    const consensus::ServerView& view, const std::string& name,
-                                    std::optional<consensus::HandOver>& handover) {
+// A handover gets its replica here, because the applicant knows only the members that are left.
+Result<std::optional<consensus::HandOver>> fit_to_adopted_members(
+    const machine::Layout& layout, const consensus::ServerView& view,
+    const consensus::JoinRequest& request) {
     const std::vector<ReplicaAddress> members = QUORATE_TRY(agent::read_adopted_members(layout));
-    if (members.empty() && handover)
-        return refused("this cluster of Quorate is not an adopted one; check the token", "");
-    if (members.empty()) return {};
-    if (!handover && view.state && server_named(*view.state, name)) return {};
-    const auto member = std::ranges::find(members, name, &ReplicaAddress::name);
-    if (!handover || member == members.end() || handover->name != name)
+    if (members.empty() && (request.handover || request.member))
+        return refused("this cluster is not an adopted one; join it with quorate server", "");
+    if (members.empty()) return std::nullopt;
+    if (!view.state) return unavailable("that server is starting", "");
+    if (request.member) {
+        if (request.member->name != request.name) return refused("the request has two names", "");
+        QUORATE_TRY(agent::check_urls(*request.member));
+        const std::string refusal = refusal_of_new_member(*request.member, members, *view.state);
+        if (!refusal.empty()) return refused(refusal, "");
+        return std::nullopt;
+    }
+    if (!request.handover && server_named(*view.state, request.name)) return std::nullopt;
+    if (!request.handover)
+        return refused("this cluster is an adopted one; join it with quorate adopt add", "");
+    const auto member = std::ranges::find(members, request.name, &ReplicaAddress::name);
+    if (member == members.end() || request.handover->name != request.name)
         return refused(
-            "an adopted cluster takes only the members that it had at first, by quorate "
-            "adopt apply; for another one, undo the adoption on all machines first",
+            "this member was added without Quorate; stop and remove it, move its data away, and "
+            "run quorate adopt add",
             "");
-    handover->replica.value = static_cast<std::uint32_t>(member - members.begin());
-    return {};
+    consensus::HandOver handover = *request.handover;
+    handover.replica.value = static_cast<std::uint32_t>(member - members.begin());
+    return handover;
 }
 
 }  // namespace
@@ -258,10 +269,10 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
 
     const consensus::Applicant applicant{request.name, request.id, *address, request.etcd};
     const Span limit = kept->choices.policy.unresponsive_after;
-    auto handover = request.handover;
-    if (auto fits = fit_to_adopted_members(layout_, replication_.view(), request.name, handover);
-        !fits)
-        return reply({fits.error().what});
+    const auto fitted = fit_to_adopted_members(layout_, replication_.view(), request);
+    if (!fitted)
+        return reply({fitted.error().what, fitted.error().kind == FailureKind::unavailable});
+    const std::optional<consensus::HandOver>& handover = *fitted;
     // A member that is given back needs none of its ports.
     const bool stays = !handover || handover->claim == VolumeClaim::adopting;
     tasks_.run([this, reply, limit, applicant, handover, stays, view = replication_.view()] {

@@ -12,6 +12,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
@@ -223,6 +224,7 @@ Result<machine::Setup> first_setup(const ServerStart& start, const ServerOptions
             return refused("use quorate backup enable once the server runs", "--set " + key);
     machine::Setup setup;
     setup.port_base = options.port_base;
+    setup.tls = !options.is_adopted;
     return with_change(setup, {.values = values});
 }
 
@@ -234,6 +236,7 @@ ServerOptions merged(ServerOptions options, const ServerOptions& given) {
     for (const auto field : {&ServerOptions::tls_names, &ServerOptions::doors})
         if (!(given.*field).empty()) options.*field = given.*field;
     if (given.port_base != 0) options.port_base = given.port_base;
+    options.is_adopted |= given.is_adopted;
     return options;
 }
 
@@ -339,8 +342,9 @@ class FirstStart {
 
     Result<StartOutcome> join(const std::vector<Knock>& knocks) {
         const Knock& knock = best_of(knocks);
-        const consensus::JoinRequest request{options_.name, id_, advertised_address(options_),
-                                             etcd_.version, start_.settings};
+        const consensus::JoinRequest request{
+            options_.name, id_, advertised_address(options_), etcd_.version, start_.settings, {},
+            start_.member};
         const consensus::JoinReply reply = QUORATE_TRY(lobby_.serve_until(std::async(
             std::launch::async, [&] { return ask_to_join(knock, token_, options_, request); })));
         const auto self = server_with_id(reply.chosen->state, id_);
@@ -367,6 +371,7 @@ class FirstStart {
                            "--cluster-init");
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
             QUORATE_TRY(write_first_files(filled, options_, token_, setup));
+            if (start_.member) QUORATE_TRY(agent::write_adopted_members(filled, {*start_.member}));
             consensus::Acceptor acceptor = consensus::founding_acceptor(
                 {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
             consensus::SharedState& state = acceptor.accepted->state;

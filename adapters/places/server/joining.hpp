@@ -10,6 +10,7 @@
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/token.hpp"
+#include "core/model/policy.hpp"
 
 namespace quorate::servers {
 
@@ -22,6 +23,7 @@ struct ServerStart {
     Span patience;  // for other machines that are to found the cluster, or to answer
     // Called for a new cluster before its directory is in place, to give it data.
     machine::FileChange stage_data = {};
+    std::optional<ReplicaAddress> member = {};  // if the unit of its owner configures etcd
 };
 
 enum class StartOutcome { was_a_server, founded, joined };

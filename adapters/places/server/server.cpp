@@ -74,6 +74,7 @@ class Server {
                   {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}) {}
 
     Result<ServerEnd> run() {
+        adopted_ = agent::read_adopted_members(layout_).value_or(adopted_);
         QUORATE_TRY(follow_network());
         QUORATE_TRY(door_.open());
         QUORATE_TRY(replication_.start());
@@ -176,7 +177,7 @@ class Server {
     // Only the servers whose members vote and stay: a learner refuses the requests of clients.
     Result<void> follow_endpoints() {
         const consensus::ServerView view = replication_.view();
-        if (local_.options.is_adopted) return follow_adopted_endpoints();
+        if (local_.options.is_adopted) return follow_adopted_endpoints(view);
         std::string urls;
         for (const Ordinal replica : view.acceptors)
             if (const std::string* address = view.addresses.find(replica);
@@ -188,13 +189,14 @@ class Server {
         return {};
     }
 
-    Result<void> follow_adopted_endpoints() {
-        if (!endpoints_.empty()) return {};
-        const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout_));
-        const auto members = QUORATE_TRY(agent::read_adopted_members(layout_));
+    Result<void> follow_adopted_endpoints(const consensus::ServerView& view) {
         std::string urls;
-        for (const ReplicaAddress& member : members)
-            urls += (urls.empty() ? "" : ",") + member.client_url;
+        for (Ordinal replica{0}; replica.value < adopted_.size(); ++replica.value)
+            if (const std::string& url = adopted_[replica.value].client_url;
+                !url.empty() && (!view.state || view.state->desired.includes(replica)))
+                urls += (urls.empty() ? "" : ",") + url;
+        if (urls.empty() || urls == endpoints_) return {};
+        const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout_));
         if (etcd) QUORATE_TRY(machine::write_client_env(layout_, etcd->keys().client, urls));
         endpoints_ = urls;
         return {};
@@ -209,6 +211,9 @@ class Server {
         if (!before || before->files != state->files) {
             QUORATE_TRY(ensure_certificates(layout_, local_));
             QUORATE_TRY(remember_membership(layout_, local_));
+            // An agent reads the addresses of the members only when it starts.
+            const auto adopted = QUORATE_TRY(agent::read_adopted_members(layout_));
+            if (std::exchange(adopted_, adopted) != adopted) keeper_.restart();
         }
         copied_ = *state;
         keeper_.start();
@@ -249,6 +254,7 @@ class Server {
     LocalServer local_;  // as it is on the disk
     bool has_followed_ = false;
     std::optional<consensus::SharedState> copied_;
+    std::vector<ReplicaAddress> adopted_;  // as the agent knows them
     std::vector<std::string> certified_;
     std::vector<pki::NamedClient> clients_;  // as they are remembered
     std::optional<process::RecordedProcess> etcd_;
@@ -297,6 +303,16 @@ std::string own_address(const LocalServer& server) {
     return own.empty() ? "127.0.0.1" : own.front();
 }
 
+std::vector<std::string> known_doors(const LocalServer& server) {
+    std::vector<std::string> doors = server.options.doors;
+    for (const auto& [replica, address] : server.addresses) {
+        const std::string url = url_of(address, Ports(server.options.port_base).door);
+        if (replica != server.self.replica && std::ranges::count(doors, url) == 0)
+            doors.push_back(url);
+    }
+    return doors;
+}
+
 Result<void> remember_membership(const machine::Layout& layout, const LocalServer& server) {
     if (server.options.config_dir.empty()) return {};
     Membership membership{server.options,
@@ -309,12 +325,7 @@ Result<void> remember_membership(const machine::Layout& layout, const LocalServe
         pki::named_clients(layout.pki()).value_or(before ? before->clients : membership.clients);
     // An upgrade may have named another etcd, and the former one would not be admitted.
     if (const auto setup = machine::kept_setup(layout)) membership.options.etcd = setup->etcd;
-    std::vector<std::string>& doors = membership.options.doors;
-    for (const auto& [replica, address] : server.addresses) {
-        const std::string url = url_of(address, Ports(server.options.port_base).door);
-        if (replica != server.self.replica && std::ranges::count(doors, url) == 0)
-            doors.push_back(url);
-    }
+    membership.options.doors = known_doors(server);
     return before == membership ? Result<void>() : write_membership(membership);
 }
 

@@ -17,6 +17,7 @@
 #include "adapters/servers/network.hpp"
 #include "adapters/servers/store.hpp"
 #include "core/base/limits.hpp"
+#include "core/consensus/hand_over.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -45,13 +46,45 @@ agent::Network network_of(const LocalServer& server) {
     return network;
 }
 
+// Its agent asks to join only after this, so the others know its URLs by then.
+Result<void> publish_new_member(const machine::Layout& layout, const LocalServer& server,
+                                const agent::OwnersEtcd& etcd) {
+    const ReplicaAddress own = QUORATE_TRY(etcd.address());
+    if (own.name != server.options.name)
+        return refused("has renamed the member " + server.options.name + "; undo that",
+                       etcd.start().unit);
+    return change_shared_files(layout, [&](const machine::Layout& changed) -> Result<void> {
+        const auto members = QUORATE_TRY(agent::read_adopted_members(changed));
+        return agent::write_adopted_members(
+            changed, consensus::with_member(members, server.self.replica, own));
+    });
+}
+
+// RFC 6761: no resolver knows a name below "invalid".
+ReplicaAddress vacant_address(std::size_t ordinal, const ReplicaAddress& own) {
+    const std::string name = "vacant-" + std::to_string(ordinal);
+    const auto like = [&](const std::string& url) {
+        return url.substr(0, url.find(':')) + "://" + name + ".invalid:1";
+    };
+    return {name, like(own.peer_url), like(own.client_url)};
+}
+
 // The members keep their names and URLs, and each agent is on the host of its member's peer URL.
 Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalServer& server,
                                    agent::AgentConfig& config) {
     agent::Network& network = config.network;
     network.members = QUORATE_TRY(agent::read_adopted_members(layout));
-    if (!config.adopted || config.self.value >= network.members.size())
+    if (!config.adopted || network.members.empty())
         return refused("lacks files of the adoption; restart the unit of etcd", layout.cluster());
+    network.members.resize(limits::replicas_max);
+    if (network.members.at(config.self.value).name != server.options.name) {
+        QUORATE_TRY(publish_new_member(layout, server, *config.adopted));
+        network.members = consensus::with_member(network.members, config.self,
+                                                 QUORATE_TRY(config.adopted->address()));
+    }
+    for (std::size_t i = 0; i < network.members.size(); ++i)
+        if (network.members[i].name.empty())
+            network.members[i] = vacant_address(i, network.members[config.self.value]);
     const agent::EtcdKeys& keys = config.adopted->keys();
     network.agents.clear();
     for (const ReplicaAddress& member : network.members) {

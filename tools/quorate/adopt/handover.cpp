@@ -4,7 +4,6 @@
 #include <iostream>
 
 #include "adapters/api/client.hpp"
-#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
@@ -18,6 +17,7 @@
 #include "core/consensus/hand_over.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/start.hpp"
@@ -243,7 +243,9 @@ class MemberHandover {
                     std::ignore = own->move_leader(now_.successor, etcd_deadline);
                 return {};
             case HandoverStep::configure:
-                return facts_.goal == Manager::quorate ? configure() : unit_.start_etcd_itself();
+                return facts_.goal == Manager::quorate
+                           ? put_agent_into(unit_, layout_, *etcd_, request_.plan->user)
+                           : unit_.start_etcd_itself();
             case HandoverStep::restart:
             case HandoverStep::stop:
                 return restart(step);
@@ -265,13 +267,8 @@ class MemberHandover {
         const agent::EtcdKeys& keys = etcd_->keys();
         const auto own =
             QUORATE_TRY(backup::member_at(etcd_->client_url(), keys.client, keys.login));
-        QUORATE_TRY(make_directory(folder));
-        const auto store = QUORATE_TRY(store::open_store("file://" + folder.string()));
-        const auto taken = backup::take_snapshot(*own.client, own.origin, *store, folder);
-        if (!taken) return refused(taken.error().what, "the snapshot");
-        if (!taken->manifest.proof && taken->manifest.content.keys > 0)
-            return unavailable("the member gave no hash to compare it with", "the snapshot");
-        std::cout << "  the snapshot is in file://" << folder.string() << std::endl;
+        const std::string store = QUORATE_TRY(take_first_snapshot(own, folder));
+        std::cout << "  the snapshot is in " << store << std::endl;
         facts_.needs_snapshot = false;
         return {};
     }
@@ -284,15 +281,19 @@ class MemberHandover {
         if (!facts_.is_claimed) return claimed;
         trouble_.reset();
         if (!request_.plan || !adopts) return {};
-        QUORATE_TRY(check_addresses());
+        QUORATE_TRY(take_known_addresses());
         return give_to_service(layout_, request_.plan->user);
     }
 
-    // The agents know the URLs that the members had when the first was adopted.
-    Result<void> check_addresses() const {
-        const ReplicaAddress& own = members_[self_.value];
-        const std::vector<ReplicaAddress> first = QUORATE_TRY(agent::read_adopted_members(layout_));
-        if (std::ranges::count(first, own) > 0) return {};
+    // The plan numbers the members by name. After a removal or an addition, the agents do not.
+    Result<void> take_known_addresses() {
+        const ReplicaAddress own = members_[self_.value];
+        const std::vector<ReplicaAddress> known = QUORATE_TRY(agent::read_adopted_members(layout_));
+        if (const auto found = std::ranges::find(known, own); found != known.end()) {
+            self_.value = static_cast<std::uint32_t>(found - known.begin());
+            members_ = known;
+            return {};
+        }
         return refused(
             "has other URLs than when the adoption began; run quorate adopt undo on all "
             "machines, and adopt all again",
@@ -319,7 +320,8 @@ class MemberHandover {
     consensus::HandOver handover_to(VolumeClaim claim) const {
         // Only the plan has shown that this member is the one of this machine.
         const MemberStatus own =
-            request_.plan ? request_.plan->cluster.members[self_.value].status : MemberStatus{};
+            request_.plan ? request_.plan->cluster.members[request_.plan->self.value].status
+                          : MemberStatus{};
         return {claim, self_, {}, {}, running_member(own)};
     }
 
@@ -337,19 +339,6 @@ class MemberHandover {
         if (knows_other_agents() && (token.text.empty() || claim != VolumeClaim::adopting))
             token = {QUORATE_TRY(read_password(layout_.token()))};
         return servers::ask_for_handover(layout_, options_, token, handover_to(claim));
-    }
-
-    Result<void> configure() {
-        agent::OwnersAccess access = etcd_->start().access;
-        if (const auto& login = etcd_->keys().login) {
-            QUORATE_TRY(replace_file(kept_password(), login->password + "\n"));
-            access.password_file = kept_password();
-        }
-        QUORATE_TRY(give_to_service(layout_, request_.plan->user));
-        std::vector<std::string> words{installed_program(), "adopt", "run",         "--unit",
-                                       unit_.name(),        "--dir", layout_.root()};
-        std::ranges::move(access_words(access), std::back_inserter(words));
-        return unit_.start_quorate_with(words);
     }
 
     Result<void> restart(HandoverStep step) {
@@ -469,6 +458,23 @@ std::vector<std::string> access_words(const agent::OwnersAccess& access) {
           std::pair("--password-file", access.password_file)})
         if (!value.empty()) words.insert(words.end(), {option, value});
     return words;
+}
+
+std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& layout) {
+    return {installed_program(), "adopt", "run", "--unit", unit.name(), "--dir", layout.root()};
+}
+
+Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
+                            const agent::OwnersEtcd& etcd, ServiceUser user) {
+    agent::OwnersAccess access = etcd.start().access;
+    if (const auto& login = etcd.keys().login) {
+        QUORATE_TRY(replace_file(kept_password(), login->password + "\n"));
+        access.password_file = kept_password();
+    }
+    QUORATE_TRY(give_to_service(layout, user));
+    std::vector<std::string> words = run_words(unit, layout);
+    std::ranges::move(access_words(access), std::back_inserter(words));
+    return unit.start_quorate_with(words);
 }
 
 Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,

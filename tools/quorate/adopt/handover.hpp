@@ -22,6 +22,13 @@ struct HandoverRequest {
 // The options of `quorate adopt` that name this access.
 std::vector<std::string> access_words(const agent::OwnersAccess& access);
 
+// `quorate adopt run` for this unit, without those options.
+std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& layout);
+
+// Keeps the password, and writes the drop-in. The unit runs the agent from its next start on.
+Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
+                            const agent::OwnersEtcd& etcd, ServiceUser user);
+
 // Prints its steps, and every failure.
 Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout, HandoverRequest request);
 

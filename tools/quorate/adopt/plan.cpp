@@ -26,65 +26,6 @@
 namespace quorate::cli {
 namespace {
 
-bool is_in_memory(const std::filesystem::path& directory) {
-    struct statfs found {};
-    return ::statfs(directory.c_str(), &found) == 0 &&
-           (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
-}
-
-// The agents run as that user. etcd has read its own files already.
-Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user) {
-    for (const std::string& file : {access.cacert, access.cert, access.key}) {
-        if (file.empty()) continue;
-        QUORATE_TRY(check_service_can_use(file));
-        ::setfsgid(user.group);
-        ::setfsuid(user.user);
-        const FileDescriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-        ::setfsuid(0);
-        ::setfsgid(0);
-        if (opened.get() < 0)
-            return refused(
-                "is missing, or the user of etcd cannot read it; the agents run as that "
-                "user",
-                file);
-    }
-    return {};
-}
-
-Result<void> check_directory(const machine::Layout& layout) {
-    QUORATE_TRY(check_service_can_use(installed_program()));
-    QUORATE_TRY(check_service_can_use(layout.root()));
-    const servers::DirectorySurvey survey = QUORATE_TRY(servers::survey_directory(layout));
-    if (survey.content == consensus::DirectoryContent::other)
-        return refused("holds " + survey.stranger + "; choose an empty directory with --dir",
-                       layout.root());
-    if (present(installed_dir_link) && !is_installed(layout))
-        return refused("this machine has a server already; run quorate server uninstall first",
-                       installed_dir_link);
-    if (is_server(layout) && !present(layout.adopted_members()))
-        return refused(
-            "belongs to a server of another cluster; choose another directory with --dir",
-            layout.root());
-    return {};
-}
-
-// etcd creates the log of a new member beside wal-dir, and renames it.
-Result<void> check_wal_directory(const agent::OwnersEtcd& etcd) {
-    const std::filesystem::path wal = etcd.wal_directory();
-    if (wal.empty()) return {};
-    const std::filesystem::path inside = etcd.data_directory() / "member" / "wal";
-    std::error_code none;
-    if (std::filesystem::is_symlink(wal, none) || !on_one_mount(wal, wal.parent_path()))
-        return refused(
-            "is a mount point or a link, where etcd cannot create a new member; move "
-            "the log into a folder on that disk, and name that as wal-dir",
-            wal);
-    if (std::filesystem::is_directory(std::filesystem::symlink_status(inside, none)))
-        return refused("is not in use, since wal-dir is " + wal.string() + "; move it away",
-                       inside);
-    return {};
-}
-
 // The messages of a check-up name its own options.
 Result<backup::ServingMember> own_member(const agent::OwnersEtcd& etcd) {
     const std::string url = etcd.client_url();
@@ -118,6 +59,65 @@ std::string writes_during(std::size_t members) {
 
 }  // namespace
 
+bool is_in_memory(const std::filesystem::path& directory) {
+    struct statfs found {};
+    return ::statfs(directory.c_str(), &found) == 0 &&
+           (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
+}
+
+// The agents run as that user. etcd has read its own files already.
+Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user) {
+    for (const std::string& file : {access.cacert, access.cert, access.key}) {
+        if (file.empty()) continue;
+        QUORATE_TRY(check_service_can_use(file));
+        ::setfsgid(user.group);
+        ::setfsuid(user.user);
+        const FileDescriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+        ::setfsuid(0);
+        ::setfsgid(0);
+        if (opened.get() < 0)
+            return refused(
+                "is missing, or the user of etcd cannot read it; the agents run as that "
+                "user",
+                file);
+    }
+    return {};
+}
+
+Result<void> check_server_directory(const machine::Layout& layout) {
+    QUORATE_TRY(check_service_can_use(installed_program()));
+    QUORATE_TRY(check_service_can_use(layout.root()));
+    const servers::DirectorySurvey survey = QUORATE_TRY(servers::survey_directory(layout));
+    if (survey.content == consensus::DirectoryContent::other)
+        return refused("holds " + survey.stranger + "; choose an empty directory with --dir",
+                       layout.root());
+    if (present(installed_dir_link) && !is_installed(layout))
+        return refused("this machine has a server already; run quorate server uninstall first",
+                       installed_dir_link);
+    if (is_server(layout) && !present(layout.adopted_members()))
+        return refused(
+            "belongs to a server of another cluster; choose another directory with --dir",
+            layout.root());
+    return {};
+}
+
+// etcd creates the log of a new member beside wal-dir, and renames it.
+Result<void> check_wal_directory(const agent::OwnersEtcd& etcd) {
+    const std::filesystem::path wal = etcd.wal_directory();
+    if (wal.empty()) return {};
+    const std::filesystem::path inside = etcd.data_directory() / "member" / "wal";
+    std::error_code none;
+    if (std::filesystem::is_symlink(wal, none) || !on_one_mount(wal, wal.parent_path()))
+        return refused(
+            "is a mount point or a link, where etcd cannot create a new member; move "
+            "the log into a folder on that disk, and name that as wal-dir",
+            wal);
+    if (std::filesystem::is_directory(std::filesystem::symlink_status(inside, none)))
+        return refused("is not in use, since wal-dir is " + wal.string() + "; move it away",
+                       inside);
+    return {};
+}
+
 Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAccess& access,
                                    const machine::Layout& layout, std::uint16_t port_base) {
     OwnersProcess process = QUORATE_TRY(unit.process());
@@ -127,7 +127,7 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
         QUORATE_TRY(agent::OwnersEtcd::of(process.start)), process.user, {}, {}, {}, {}};
     QUORATE_TRY(plan.etcd.check_options());
     QUORATE_TRY(check_wal_directory(plan.etcd));
-    QUORATE_TRY(check_directory(layout));
+    QUORATE_TRY(check_server_directory(layout));
 
     const backup::ServingMember own = QUORATE_TRY(own_member(plan.etcd));
     plan.cluster = QUORATE_TRY(checkup::survey(own, plan.etcd.keys().login));

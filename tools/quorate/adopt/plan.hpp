@@ -16,6 +16,12 @@ struct AdoptionPlan {
     bool has_agents = false;  // a server of Quorate answers on the machine of another member
 };
 
+// The checks that a new member needs as well. Each refusal has its next step.
+bool is_in_memory(const std::filesystem::path& directory);
+Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user);
+Result<void> check_server_directory(const machine::Layout& layout);
+Result<void> check_wal_directory(const agent::OwnersEtcd& etcd);
+
 // `port_base`: as for `quorate server`. Refused: one line with the cause and the next step.
 Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAccess& access,
                                    const machine::Layout& layout, std::uint16_t port_base);

@@ -1,6 +1,8 @@
 #include "tools/quorate/adopt/unit.hpp"
 
 #include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -237,14 +239,9 @@ Result<std::string> EtcdUnit::owners_command_line() const {
     return refused("its ExecStart does not begin with the path of etcd; change that", name_);
 }
 
-Result<OwnersProcess> EtcdUnit::process() const {
+Result<fs::path> EtcdUnit::program() const {
     auto values =
-        QUORATE_TRY(properties("MainPID,ExecStop,ExecStopPost,DynamicUser,WatchdogUSec,"
-                               "NeedDaemonReload"));
-    const pid_t pid = std::atoi(values["MainPID"].c_str());
-    if (pid == 0) return refused("does not run; start it, and wait until its member serves", name_);
-    if (manager_called(program_of(pid)) != Manager::owner)
-        return managed_by(program_of(pid), name_);
+        QUORATE_TRY(properties("ExecStop,ExecStopPost,DynamicUser,WatchdogUSec,NeedDaemonReload"));
     if (values["NeedDaemonReload"] == "yes" && !present(drop_in()))
         return refused("has changed on the disk; run systemctl daemon-reload", name_);
     const std::string line = QUORATE_TRY(owners_command_line());
@@ -264,6 +261,28 @@ Result<OwnersProcess> EtcdUnit::process() const {
                        name_);
     if (values["WatchdogUSec"] != "0" && values["WatchdogUSec"] != "infinity")
         return refused("has a watchdog, which would end Quorate; remove WatchdogSec", name_);
+    return program;
+}
+
+Result<ServiceUser> EtcdUnit::user() const {
+    auto values = QUORATE_TRY(properties("User,Group"));
+    const std::string name = values["User"].empty() ? "root" : values["User"];
+    const passwd* user = ::getpwnam(name.c_str());
+    if (user == nullptr) return refused("has User=" + name + ", which is no user's name", name_);
+    const group* named = ::getgrnam(values["Group"].c_str());
+    return ServiceUser{user->pw_uid, named == nullptr ? user->pw_gid : named->gr_gid};
+}
+
+Result<OwnersProcess> EtcdUnit::process() const {
+    const pid_t pid = QUORATE_TRY(state()).pid;
+    if (pid == 0)
+        return refused(
+            "does not run; start it, and wait until its member serves. If it has no data yet, see "
+            "quorate adopt add --help",
+            name_);
+    if (manager_called(program_of(pid)) != Manager::owner)
+        return managed_by(program_of(pid), name_);
+    const fs::path etcd = QUORATE_TRY(program());
 
     struct stat owner {};
     std::error_code error;
@@ -273,7 +292,7 @@ Result<OwnersProcess> EtcdUnit::process() const {
                         {}};
     if (error || found.start.command.empty() || ::stat(proc_of(pid).c_str(), &owner) != 0)
         return unavailable("has just ended; repeat the command", name_);
-    found.start.command.front() = program;
+    found.start.command.front() = etcd;
     found.user = {owner.st_uid, owner.st_gid};
     return found;
 }
@@ -281,7 +300,7 @@ Result<OwnersProcess> EtcdUnit::process() const {
 Result<void> EtcdUnit::start_quorate_with(const std::vector<std::string>& words) const {
     const std::string own = QUORATE_TRY(owners_command_line());
     std::string text =
-        "# Written by quorate adopt apply; quorate adopt undo removes it. What follows "
+        "# Written by quorate adopt; quorate adopt undo removes it. What follows "
         "\"--\" is a copy of\n# the unit's own command: change etcd's flags in both."
         "\n[Service]\nExecStart=\nExecStart=" +
         own.substr(0, program_at(own));
@@ -317,8 +336,17 @@ Result<void> EtcdUnit::load_what_is_written() const {
     return run_tool({"systemctl", "daemon-reload"});
 }
 
+Result<void> EtcdUnit::forget_failures() const {
+    if (!QUORATE_TRY(state()).has_failed) return {};
+    return run_tool({"systemctl", "reset-failed", name_});
+}
+
+Result<void> EtcdUnit::enable() const {
+    return run_tool({"systemctl", "--quiet", "enable", name_});
+}
+
 Result<void> EtcdUnit::restart() const {
-    QUORATE_TRY(run_tool({"systemctl", "reset-failed", name_}));
+    QUORATE_TRY(forget_failures());
     return run_tool({"systemctl", "--no-block", "restart", name_});
 }
 

@@ -35,7 +35,10 @@ class EtcdUnit {
     std::filesystem::path drop_in() const;
     Result<UnitState> state() const;
 
-    // Refused: it does not run, or the unit could not run Quorate in its place.
+    // Its etcd. Refused: the unit could not run Quorate in its place.
+    Result<std::filesystem::path> program() const;
+    Result<ServiceUser> user() const;
+    // Refused: as program(), or it does not run.
     Result<OwnersProcess> process() const;
 
     // False: one of the two was changed after the adoption.
@@ -46,6 +49,9 @@ class EtcdUnit {
     Result<void> start_etcd_itself() const;
     // A command may have been killed before systemd read the drop-in, or learned that it is gone.
     Result<void> load_what_is_written() const;
+
+    Result<void> forget_failures() const;
+    Result<void> enable() const;
 
     // systemd finishes both even if this command is killed.
     Result<void> restart() const;

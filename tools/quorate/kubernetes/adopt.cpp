@@ -2,15 +2,15 @@
 // Quorate's chart `etcd` takes it over. Helm makes the change, and undoes it.
 #include <iostream>
 
-#include "adapters/backup/snapshot.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/checkup/survey.hpp"
-#include "adapters/json/field.hpp"
 #include "core/rules/checkup/adoptable.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/takeover.hpp"
+#include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/checkup/check.hpp"
+#include "tools/quorate/kubernetes/former_release.hpp"
 #include "tools/quorate/kubernetes/verbs.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
 #include "tools/quorate/remote/owners_pods.hpp"
@@ -18,99 +18,58 @@
 namespace quorate::cli::kubectl {
 namespace {
 
-constexpr const char* bitnami_container = "etcd";
-constexpr const char* release_annotation = "/metadata/annotations/meta.helm.sh~1release-name";
-constexpr const char* bitnami_data = "/bitnami/etcd/data";
-
 struct PodAdoptionArguments : CommonArguments {
     OutputFormat format;
     std::string snapshots = "before-adoption";
 };
 
 struct PodAdoptionPlan {
+    FormerRelease release;
     checkup::RunningEtcd etcd;
-    bool removes_members = false;  // the pods have a hook, which does that in most images
     bool compacts = false;
-    bool is_dependency = false;
     std::string snapshots;
-    Json values;
 };
 
-std::string release_of(const Cluster& cluster) {
-    const std::string name = text_field(cluster.statefulset(), release_annotation);
-    return name.empty() ? "RELEASE" : name;
-}
-
 // What keeps the chart from taking this StatefulSet over; empty: nothing.
-std::string obstacle_in_objects(const Cluster& cluster) {
-    const Json& set = cluster.statefulset();
-    if (container_named(set, "quorate").is_object())
-        return "runs Quorate already; see " + cluster.command("status");
-    if (const std::string owner = text_field(set, "/metadata/ownerReferences/0/kind");
-        !owner.empty())
-        return "belongs to a " + owner +
-               ", whose operator would undo the change; back it up from " +
-               "outside with quorate backup follow";
-    if (std::ranges::none_of(field(container_named(set, bitnami_container), "/env"),
-                             [](const Json& one) { return field(one, "/value") == bitnami_data; }))
+std::string obstacle_in(const FormerRelease& release, const Cluster& cluster) {
+    if (release.runs_quorate) return "runs Quorate already; see " + cluster.command("status");
+    if (!release.controller.empty())
+        return "belongs to a " + release.controller +
+               ", whose operator would undo the change; back it up from outside with quorate "
+               "snapshot follow";
+    if (!release.has_bitnamis_data_directory)
         return "is not from Bitnami's chart, or has its data elsewhere; to copy it, see "
                "docs/migration.md";
-    if (std::ranges::none_of(field(set, "/spec/volumeClaimTemplates"), [](const Json& claim) {
-            return text_field(claim, "/metadata/name") == "data";
-        }))
+    if (!release.has_claims)
         return "has no volume claims, so each pod loses its data when it is replaced; to copy it, "
                "see docs/migration.md";
     if (cluster.replicas() == 0) return "has no replicas; scale it up first";
-    for (const Pod& pod : cluster.pods())
-        if (text_field(pod.object, "/metadata/labels/controller-revision-hash") !=
-            text_field(set, "/status/updateRevision"))
-            return "has yet to replace or create " + pod.name + "; wait for its rollout";
+    if (!release.outdated_pod.empty())
+        return "has yet to replace or create " + release.outdated_pod + "; wait for its rollout";
     return {};
 }
 
-Result<std::string> keep_snapshot(const backup::ServingMember& member,
-                                  const std::filesystem::path& folder) {
-    QUORATE_TRY(make_directory(folder));
-    const std::string url = "file://" + folder.string();
-    const auto store = QUORATE_TRY(store::open_store(url));
-    const auto taken =
-        QUORATE_TRY(backup::take_snapshot(*member.client, member.origin, *store, folder));
-    if (!taken.manifest.proof && taken.manifest.content.keys > 0)
-        return unavailable("the member gave no hash to compare it with; try again", "the snapshot");
-    return url;
-}
-
 // What the chart cannot find out by itself where it is only rendered.
-Result<Json> values_to_add(const Cluster& cluster, const MemberStatus& status) {
-    Json own = {{"adopt", takeover_token(status.cluster_id, cluster.replicas())},
+Json values_to_add(const PodAdoptionPlan& plan, std::uint32_t replicas) {
+    const MemberStatus& status = plan.etcd.members.front().status;
+    Json own = {{"adopt", takeover_token(status.cluster_id, replicas)},
                 {"etcd", minor_text(status.version)}};
-    if (!field(cluster.statefulset(), "/spec/selector/matchLabels")
-             .contains("app.kubernetes.io/component"))
-        own["selector"] = "before-9.0";
+    if (!plan.release.selects_by_component) own["selector"] = "before-9.0";
     // Under any other constraint, OpenShift has left the pod the user of its image.
-    const std::string constraint =
-        text_field(cluster.pod(Ordinal{0}).object, "/metadata/annotations/openshift.io~1scc");
+    const std::string& constraint = plan.release.openshift_scc;
     if (!constraint.empty() && !constraint.starts_with("restricted")) own["userIsAssigned"] = false;
     Json values = {{"quorate", own}};
     // A new policy would open the ports in a namespace that denies by default.
-    if (QUORATE_TRY(cluster.kubectl({"get", "networkpolicy", cluster.name(), "--ignore-not-found"}))
-            .empty())
-        values["networkPolicy"] = {{"enabled", false}};
+    if (!plan.release.has_network_policy) values["networkPolicy"] = {{"enabled", false}};
     return values;
-}
-
-Result<bool> release_has_other_workloads(const Cluster& cluster) {
-    const Json all = QUORATE_TRY(cluster.get({"deployments,statefulsets,daemonsets"}));
-    return std::ranges::any_of(field(all, "/items"), [&](const Json& one) {
-        return text_field(one, release_annotation) == release_of(cluster) &&
-               text_field(one, "/metadata/name") != cluster.name();
-    });
 }
 
 Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
                                           const PodAdoptionArguments& arguments) {
     const std::string subject = "statefulset " + cluster.name();
-    if (const std::string obstacle = obstacle_in_objects(cluster); !obstacle.empty())
+    PodAdoptionPlan plan;
+    plan.release = QUORATE_TRY(read_former_release(cluster));
+    if (const std::string obstacle = obstacle_in(plan.release, cluster); !obstacle.empty())
         return refused(obstacle, subject);
     std::error_code error;  // the first use names the cause
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "adopt"));
@@ -119,7 +78,6 @@ Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
     backup::ServingMember first = QUORATE_TRY(pods.member(Ordinal{0}));
     first.origin.name = cluster.space() + "/" + cluster.name();
 
-    PodAdoptionPlan plan;
     plan.etcd = QUORATE_TRY(checkup::survey(first, pods.etcd().keys().login, [&](const auto& url) {
         return pods.forward(url).value_or("");
     }));
@@ -128,15 +86,9 @@ Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
         refusal = checkup::refusal_of_cluster(plan.etcd, count_v2_keys(*first.port, seconds(30)));
     if (refusal) return refused(refusal->evidence + "; " + refusal->next_step, subject);
 
-    const Json& set = cluster.statefulset();
-    const MemberStatus& status = plan.etcd.members.front().status;
-    plan.removes_members =
-        field(container_named(set, bitnami_container), "/lifecycle/preStop").is_object();
     plan.compacts = pods.etcd().option("auto-compaction-retention", "0") != "0";
-    plan.values = QUORATE_TRY(values_to_add(cluster, status));
-    plan.is_dependency = QUORATE_TRY(release_has_other_workloads(cluster));
-    plan.snapshots =
-        QUORATE_TRY(keep_snapshot(first, std::filesystem::absolute(arguments.snapshots, error)));
+    plan.snapshots = QUORATE_TRY(
+        take_first_snapshot(first, std::filesystem::absolute(arguments.snapshots, error)));
     return plan;
 }
 
@@ -145,16 +97,18 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
     const checkup::Checkup checkup = checkup::judge(plan.etcd);
     const MemberStatus& status = plan.etcd.members.front().status;
     const std::size_t members = plan.etcd.members.size();
+    const bool is_dependency = plan.release.has_other_workloads;
+    const Json added = values_to_add(plan, cluster.replicas());
     if (printed(format, {{"statefulset", cluster.name()},
                          {"members", members},
                          {"etcd_version", to_text(status.version)},
                          {"db_size", status.db_size.value},
-                         {"removes_members", plan.removes_members},
-                         {"is_dependency", plan.is_dependency},
+                         {"removes_members", plan.release.has_stop_hook},
+                         {"is_dependency", is_dependency},
                          {"snapshots", plan.snapshots},
                          {"findings", findings_json(checkup.findings)},
                          {"unchecked", findings_json(checkup.unchecked)},
-                         {"values", plan.values}}))
+                         {"values", added}}))
         return;
     std::cout << "etcd " << to_text(status.version) << " of statefulset " << cluster.name() << ": "
               << (members == 1 ? "one member" : std::to_string(members) + " members") << ", "
@@ -162,7 +116,7 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
               << "\nstays     names, addresses, certificates, users, options, claims"
               << "\nchanges   the pods restart one at a time, with Quorate's image and its newest "
               << "etcd " << minor_text(status.version) << "\n";
-    if (plan.removes_members)
+    if (plan.release.has_stop_hook)
         std::cout << "          a hook may remove each member when its pod ends; it then joins "
                      "again, and is copied anew\n";
     const char* label = "risks     ";
@@ -174,17 +128,17 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
               << "\nsnapshot  " << plan.snapshots << "\nlater     quorate.backup"
               << (plan.compacts ? "" : "; unless a client compacts, quorate.settings.compaction=on")
               << "\nThe cluster was not changed. To adopt it, keep your values and add these:\n"
-              << (plan.is_dependency ? "  etcd:\n" : "");
-    const std::string indent = plan.is_dependency ? "    " : "  ";
-    for (const auto& [section, values] : plan.values.items()) {
+              << (is_dependency ? "  etcd:\n" : "");
+    const std::string indent = is_dependency ? "    " : "  ";
+    for (const auto& [section, values] : added.items()) {
         std::cout << indent << section << ":\n";
         for (const auto& [name, value] : values.items())
             std::cout << indent << "  " << name << ": " << value << "\n";
     }
     std::cout
-        << (plan.is_dependency
+        << (is_dependency
                 ? "Then replace the dependency etcd in the chart of release " +
-                      release_of(cluster) + ", and upgrade with that chart:"
+                      release_name(cluster) + ", and upgrade with that chart:"
                 : "Then upgrade to Quorate's chart etcd, or replace the dependency if it is one:")
         << "\n  docs/kubernetes/adopt.md\n";
     std::cout << std::flush;
@@ -209,8 +163,8 @@ Exit name_rollback(const CommonArguments& arguments) {
     return fail(Exit::usage,
                 "adopt undo: Helm does that. Find the last revision with the former "
                 "chart in helm history " +
-                    release_of(*cluster) + space + ", and run helm rollback " +
-                    release_of(*cluster) + " REVISION" + space +
+                    release_name(*cluster) + space + ", and run helm rollback " +
+                    release_name(*cluster) + " REVISION" + space +
                     ". If one member has lost its data, you can instead remove it with etcdctl "
                     "member remove, and delete its pod");
 }

@@ -126,26 +126,6 @@ Result<void> start_service(const machine::Layout& layout) {
     return run_tool({"systemctl", "--no-block", "start", "quorate"});
 }
 
-Exit await_vote(const machine::Layout& layout, Span timeout) {
-    ServerRemote target(layout);
-    Progress progress(std::cout);
-    for (Polling polling(timeout, milliseconds(200)); polling.next();) {
-        const ClusterStatus status = target.status().value_or(ClusterStatus());
-        const auto voters =
-            std::ranges::count(status.members, agent::Role::voter, &MemberReport::role);
-        for (const MemberReport& member : status.members)
-            if (target.is_here(member.ordinal) && member.ready &&
-                member.role == agent::Role::voter) {
-                std::cout << "server " << member.name << " serves: "
-                          << servers::tolerance_of(static_cast<std::uint32_t>(voters)) << std::endl;
-                return Exit::ok;
-            }
-        progress.show_problems(status);
-    }
-    return fail(Exit::timed_out, "the server is installed, and does not serve yet; see " +
-                                     target.command("status") + " and journalctl --unit quorate");
-}
-
 Exit leave_as_the_last(const machine::Layout& layout, Span timeout) {
     const auto acceptor = servers::read_acceptor(layout).value_or(std::nullopt);
     if (acceptor && acceptor->accepted && acceptor->accepted->state.servers.size() > 1)
@@ -183,6 +163,26 @@ std::string unit_text(const std::filesystem::path& program, const std::filesyste
     return text;
 }
 
+Exit await_vote(const machine::Layout& layout, Span timeout, const std::string& unit) {
+    ServerRemote target(layout);
+    Progress progress(std::cout);
+    for (Polling polling(timeout, milliseconds(200)); polling.next();) {
+        const ClusterStatus status = target.status().value_or(ClusterStatus());
+        const auto voters =
+            std::ranges::count(status.members, agent::Role::voter, &MemberReport::role);
+        for (const MemberReport& member : status.members)
+            if (target.is_here(member.ordinal) && member.ready &&
+                member.role == agent::Role::voter) {
+                std::cout << "server " << member.name << " serves: "
+                          << servers::tolerance_of(static_cast<std::uint32_t>(voters)) << std::endl;
+                return Exit::ok;
+            }
+        progress.show_problems(status);
+    }
+    return fail(Exit::timed_out, "the server is installed, and does not serve yet; see " +
+                                     target.command("status") + " and journalctl --unit " + unit);
+}
+
 Exit install_server(ServerArguments arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto possible = check_installation(arguments, layout); !possible)
@@ -191,7 +191,8 @@ Exit install_server(ServerArguments arguments) {
     const auto outcome = start_server(arguments);
     if (!outcome) return outcome.error();
     if (auto started = start_service(layout); !started) return fail(Exit::failed, started.error());
-    if (const Exit exit = await_vote(layout, *duration_of("--timeout", arguments.timeout));
+    if (const Exit exit =
+            await_vote(layout, *duration_of("--timeout", arguments.timeout), "quorate");
         exit != Exit::ok)
         return exit;
     if (*outcome == servers::StartOutcome::founded && arguments.options.doors.empty())

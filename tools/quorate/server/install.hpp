@@ -26,4 +26,7 @@ enum class Leaving {
 // Also for a server that was not installed: it then only leaves.
 Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
 
+// Until the member of this server votes and serves. Prints what it waits for, and how it ends.
+Exit await_vote(const machine::Layout& layout, Span timeout, const std::string& unit);
+
 }  // namespace quorate::cli

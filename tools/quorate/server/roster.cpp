@@ -126,7 +126,7 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
                                          target.command("status"));
     std::cout << "server " << name
               << (present(layout.adopted_members())
-                      ? " is removed. To add a member, run quorate adopt undo on all first: "
+                      ? " is removed; run quorate adopt undo on its machine: "
                       : " is removed, and sets its data aside when it learns of that: ")
               << servers::tolerance_of(after->desired.size())
               << "\nIt knew the token and the key of Quorate's CA. If others may have it now, run "

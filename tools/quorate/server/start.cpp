@@ -18,6 +18,7 @@
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/adopt/handover.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/service.hpp"
@@ -123,7 +124,8 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
                                      arguments.founds,
                                      arguments.starts_over,
                                      patience,
-                                     std::bind_front(stage_first_data, std::cref(arguments))};
+                                     std::bind_front(stage_first_data, std::cref(arguments)),
+                                     arguments.new_member};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
     if (outcome == StartOutcome::founded && !arguments.datastore.empty()) {
         const std::string database = QUORATE_TRY(kine_database(arguments.datastore));
@@ -288,18 +290,28 @@ Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_f
 Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
     const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
     const servers::Token token = QUORATE_TRY(join_token_of(layout, valid_for));
+    const std::string door = as_word(servers::url_of(
+        servers::own_address(server), servers::Ports(server.options.port_base).door));
     if (server.options.is_adopted) {
+        const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout));
+        std::vector<std::string> words;
+        if (etcd) words = access_words(etcd->start().access);
         std::cout
             << "To adopt another member, add this to quorate adopt apply on its machine before "
-            << utc_text(token.ends) << ":\n  --join-token " << token.text << std::endl;
+            << utc_text(token.ends) << ":\n  --join-token " << token.text
+            << "\nTo add a new member, give its machine a unit for etcd, and run:\n"
+            << "  sudo quorate adopt add --unit " << (etcd ? etcd->start().unit : "UNIT")
+            << " --server " << door << " --join-token " << token.text;
+        // The copy of the password is on this machine only.
+        if (etcd && etcd->keys().login) words.back() = "FILE";
+        for (const std::string& word : words)
+            std::cout << " " << as_word(word);
+        std::cout << std::endl;
         return {};
     }
     std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
-              << " --server "
-              << as_word(servers::url_of(servers::own_address(server),
-                                         servers::Ports(server.options.port_base).door))
-              << " --token " << token.text << std::endl;
+              << " --server " << door << " --token " << token.text << std::endl;
     return {};
 }
 

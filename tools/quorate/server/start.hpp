@@ -28,6 +28,7 @@ struct ServerArguments {
     MomentArguments moment;
     std::string timeout = "5m";
     std::string hosts_file;
+    std::optional<ReplicaAddress> new_member;  // only for `quorate adopt add`
     // Only for `quorate adopt run`.
     std::optional<agent::OwnersEtcd> adopted;
     std::vector<std::string> own_words;  // its command line, to run again

@@ -13,6 +13,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/adopt/new_member.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/start.hpp"
@@ -32,6 +33,9 @@ struct AdoptArguments {
     std::string token;
     std::string join_token;
     bool is_forced = false;
+    bool founds = false;
+    std::vector<std::string> doors;
+    bool describes = false;
     std::string timeout = "5m";
     std::vector<std::string> command;
 };
@@ -125,16 +129,23 @@ Result<HandoverRequest> request_to_undo(const AdoptArguments& arguments, const E
     return HandoverRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
 }
 
+tl::expected<machine::FileLock, Exit> lock_for_change(const EtcdUnit& unit) {
+    auto lock = machine::FileLock::attempt(adoption_lock);
+    if (!lock)
+        return tl::unexpected(
+            fail(Exit::refused, "another quorate adopt runs on this machine; wait for it"));
+    if (auto loaded = unit.load_what_is_written(); !loaded)
+        return tl::unexpected(fail(Exit::failed, loaded.error()));
+    return std::move(*lock);
+}
+
 Exit hand_over_verb(const AdoptArguments& arguments, Manager goal) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
     const auto unit = unit_of(arguments, goal == Manager::quorate ? "apply" : "undo");
     if (!unit) return unit.error();
-    const auto lock = machine::FileLock::attempt(adoption_lock);
-    if (!lock)
-        return fail(Exit::refused, "another quorate adopt runs on this machine; wait for it");
-    if (auto loaded = unit->load_what_is_written(); !loaded)
-        return fail(Exit::failed, loaded.error());
+    const auto lock = lock_for_change(*unit);
+    if (!lock) return lock.error();
     auto request = goal == Manager::quorate ? request_to_apply(arguments, *unit)
                                             : request_to_undo(arguments, *unit);
     if (!request) return fail(Exit::refused, request.error());
@@ -143,11 +154,38 @@ Exit hand_over_verb(const AdoptArguments& arguments, Manager goal) {
     return exit == Exit::ok && request->plan ? print_next_command(arguments, *request->plan) : exit;
 }
 
+Exit add_member_verb(const AdoptArguments& arguments) {
+    const auto timeout = duration_of("--timeout", arguments.timeout);
+    if (!timeout) return Exit::usage;
+    if (arguments.unit.empty() || (!arguments.founds && arguments.doors.empty()))
+        return fail(Exit::usage,
+                    "adopt add: needs --unit, and --cluster-init or --server; quorate token create "
+                    "prints the command for an existing cluster");
+    const auto unit = unit_of(arguments, "add");
+    if (!unit) return unit.error();
+    const auto lock = lock_for_change(*unit);
+    if (!lock) return lock.error();
+    ServerArguments server;
+    server.dir = arguments.dir;
+    server.founds = arguments.founds;
+    server.options.doors = arguments.doors;
+    server.token = arguments.join_token;
+    server.timeout = arguments.timeout;
+    if (arguments.port_base != servers::default_port_base) server.port_base = arguments.port_base;
+    return add_member(*unit, with_absolute_paths(arguments.access), std::move(server), *timeout);
+}
+
 Exit run_verb(const AdoptArguments& arguments) {
     std::error_code error;
     auto etcd = agent::OwnersEtcd::of({arguments.unit, arguments.command, whole_environment(),
                                        std::filesystem::current_path(error), arguments.access});
     if (!etcd) return fail(Exit::usage, etcd.error());
+    // With this exit code, systemd does not start the unit again.
+    if (arguments.describes) {
+        const auto described = describe_start(*etcd);
+        if (!described) return fail(Exit::usage, described.error());
+        return fail(Exit::usage, "has only read its options; quorate adopt add goes on from here");
+    }
     if (auto usable = etcd->check_options(); !usable) return fail(Exit::usage, usable.error());
     ServerArguments server;
     server.dir = arguments.dir;
@@ -184,30 +222,41 @@ void add_adopt(const Verb& program) {
     const Verb plan = adopt.add_verb("plan", "checks the etcd, and says what an adoption changes");
     const Verb apply = adopt.add_verb("apply", "restarts this member under an agent, on its data");
     const Verb undo = adopt.add_verb("undo", "gives this member back to its unit");
+    const Verb add =
+        adopt.add_verb("add", "founds or joins a cluster with a unit whose etcd has no data yet");
     const Verb run = adopt.add_verb("run", "runs an adopted member; its unit starts this");
-    for (const Verb& verb : {plan, apply, undo, run}) {
+    for (const Verb& verb : {plan, apply, undo, add, run}) {
         verb.add_option("--unit", arguments->unit, "unit of the etcd; default: of the only one");
         verb.add_option("--dir", arguments->dir, "directory for Quorate's files").show_default();
     }
-    for (const Verb& verb : {plan, apply, run})
+    for (const Verb& verb : {plan, apply, add, run})
         add_access_options(verb, arguments->access);
-    for (const Verb& verb : {plan, apply})
+    for (const Verb& verb : {plan, apply, add})
         verb.add_option("--port-base", arguments->port_base,
                         "Quorate takes the ports 2 to 4 above it, on all machines")
             .in_range(1U, 65'531U)
             .show_default();
-    for (const Verb& verb : {apply, undo})
+    for (const Verb& verb : {apply, undo, add})
         verb.add_option("--timeout", arguments->timeout, "how long to wait").show_default();
     add_output(plan, arguments->output);
     apply.add_option("--token", arguments->token, "token that quorate adopt plan has printed");
     apply.add_option("--join-token", arguments->join_token,
                      "for all members but the first: from quorate token create on an adopted one");
+    add.add_flag("--cluster-init", arguments->founds, "found a new cluster");
+    add.add_list(
+           "--server", [arguments](const std::string& door) { arguments->doors.push_back(door); },
+           "the machine of another member, as https://HOST:2382")
+        .excludes({"--cluster-init"});
+    add.add_option("--join-token", arguments->join_token, "from quorate token create there")
+        .needs("--server");
+    run.add_flag(describe_option, arguments->describes, "only note the options, for adopt add");
     undo.add_flag("--force", arguments->is_forced,
                   "wait for no other member or agent, even if writes then fail for a while");
     run.add_option("command", arguments->command, "etcd and its flags, after --").required();
     plan.runs([arguments] { return plan_verb(*arguments); });
     apply.runs([arguments] { return hand_over_verb(*arguments, Manager::quorate); });
     undo.runs([arguments] { return hand_over_verb(*arguments, Manager::owner); });
+    add.runs([arguments] { return add_member_verb(*arguments); });
     run.runs([arguments] { return run_verb(*arguments); });
 }
 

@@ -56,5 +56,49 @@ TEST(HandOver, RefusesAMemberOfAnotherCluster) {
     EXPECT_FALSE(is_done(stranger, state));
 }
 
+ReplicaAddress address_of(const std::string& name, const std::string& host) {
+    return {name, "https://" + host + ":2380", "http://" + host + ":2379"};
+}
+const AdoptedMembers three_addresses{address_of("etcd0", "a"), address_of("etcd1", "b"),
+                                     address_of("etcd2", "c")};
+
+SharedState all_adopted() {
+    SharedState state = one_of_three_adopted();
+    for (const std::uint32_t replica : {1U, 2U}) {
+        EXPECT_TRUE(is_done(claim_of(replica), state));
+        state.record->replicas[Ordinal{replica}].claim = VolumeClaim::holding;
+    }
+    return state;
+}
+
+bool takes(const ReplicaAddress& member, const SharedState& state = all_adopted()) {
+    return refusal_of_new_member(member, three_addresses, state).empty();
+}
+
+TEST(NewMember, WaitsUntilAllAreAdopted) {
+    EXPECT_FALSE(takes(address_of("new", "d"), one_of_three_adopted()));
+    EXPECT_TRUE(takes(address_of("new", "d")));
+}
+
+TEST(NewMember, HasBothTheNameAndTheUrlsOfAListedOneOrNeither) {
+    EXPECT_TRUE(takes(address_of("etcd1", "b")));
+    EXPECT_FALSE(takes(address_of("etcd1", "d")));
+    EXPECT_FALSE(takes(address_of("new", "b")));
+    SharedState after_removal = all_adopted();
+    after_removal.servers.erase(Ordinal{1});
+    EXPECT_TRUE(takes(address_of("etcd1", "d"), after_removal));
+}
+
+TEST(NewMember, HasTlsOnTheSamePorts) {
+    EXPECT_FALSE(takes({"new", "http://d:2380", "http://d:2379"}));
+    EXPECT_FALSE(takes({"new", "https://d:2380", "https://d:2379"}));
+}
+
+TEST(NewMember, LeavesNoRemovedOneWithItsNameOrPeerUrl) {
+    const ReplicaAddress moved = address_of("etcd1", "c");
+    EXPECT_EQ(with_member(three_addresses, Ordinal{4}, moved),
+              (AdoptedMembers{three_addresses[0], {}, {}, {}, moved}));
+}
+
 }  // namespace
 }  // namespace quorate::consensus

@@ -1,0 +1,21 @@
+// `quorate adopt add`: a unit whose etcd has no data yet founds a cluster, or joins an adopted one.
+// The unit gives the member its name, its URLs, its certificates and all other options.
+#pragma once
+
+#include "tools/cli/exit.hpp"
+#include "tools/quorate/adopt/unit.hpp"
+#include "tools/quorate/server/start.hpp"
+
+namespace quorate::cli {
+
+// `server`: where and how to found or join. It may be repeated after it was killed, and prints
+// every failure. After a refusal the unit is as before.
+Exit add_member(const EtcdUnit& unit, const agent::OwnersAccess& access, ServerArguments server,
+                Span timeout);
+
+// Only systemd knows what a unit's variables and specifiers come to. So add_member() starts the
+// unit once with `quorate adopt run --describe`, which calls this and ends.
+inline constexpr const char* describe_option = "--describe";
+Result<void> describe_start(const agent::OwnersEtcd& etcd);
+
+}  // namespace quorate::cli
