@@ -95,6 +95,18 @@ bool member_has_no_replica(const TakeoverFacts& facts) {
     return member_found(facts, facts.self) == nullptr &&
            std::ranges::count(facts.disk.members, facts.disk.member_id, &ListedMember::id) > 0;
 }
+// Where no list names this replica's member, its id comes from the volume.
+bool volume_is_of_another_member(const TakeoverFacts& facts) {
+    const MemberId id = facts.disk.member_id;
+    const ClusterRecord record = record_after_takeover(facts);
+    if (id == MemberId{} || record.replicas.find(facts.self)->member_id != id) return false;
+    const std::vector<std::string> urls{facts.addresses.at(facts.self.value).peer_url};
+    const auto listed = std::ranges::find(facts.disk.members, id, &ListedMember::id);
+    return (listed != facts.disk.members.end() && listed->peer_urls != urls && !facts.list) ||
+           std::ranges::any_of(record.replicas, [&](const auto& other) {
+               return other.first != facts.self && other.second.member_id == id;
+           });
+}
 // The cluster version rises by itself with the last member, and then there is no way back.
 bool release_would_change(const TakeoverFacts& facts) {
     const auto differs = [&](Version running) {
@@ -131,6 +143,7 @@ constexpr TakeoverRow takeover_rows[] = {
     {record_is_of_another_cluster, {TakeoverStep::refuse,       "the record is of an earlier cluster in this StatefulSet; roll back, and see docs/kubernetes/adopt.md#the-way-back"}},
     {record_is_current,            {TakeoverStep::start_agent,  "the record has this member as it is"}},
     {member_has_no_replica,        {TakeoverStep::refuse,       "etcd lists a member that no pod of these values has; roll back, and compare clusterDomain and auth.peer with etcdctl member list"}},
+    {volume_is_of_another_member,  {TakeoverStep::refuse,       "this volume holds the data of another pod's member; give each pod its own volume back"}},
     {release_would_change,         {TakeoverStep::refuse,       "the members run another minor release of etcd than this pod would; set quorate.etcd to theirs, or roll back"}},
     {record_holds_an_order,        {TakeoverStep::refuse,       "a restore, rebuild or rollout was under way when Quorate was rolled back; roll back, and see docs/kubernetes/adopt.md#the-way-back"}},
     {record_is_outdated,           {TakeoverStep::write_record, "writes to the record that this member changes hands"}},
