@@ -39,13 +39,13 @@ kube_e2e = executable('kube_e2e',
 cases_in_short_runs = [
   'Adoption.*',
   'Backup.*',
-  'Damage.ADeletedClaim*',
+  'Damage.ADeletedClaim*UnderOrderedReady',
   'Kubectl.StatusExplainAndMembersDescribeALiveCluster',
   'WaitingPods.AnUpgradeWaitsForAPodThatIsDown',
 ]
 kube_cases = ':'.join(cases_in_short_runs)
 kube_runs = {
-  'kube': [kube_cases],
+  'kube': [kube_cases, '--jobs', '2'],
   'kube-long': ['-' + kube_cases],
   'kube-ipv6-long': ['StrictCluster.*', '--ip', '6', '--domain', 'corp.example'],
   'kube-1.35-long': [kube_cases, '--kube', '1.35'],
