@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <set>
 #include <span>
 #include <sstream>
@@ -12,6 +11,7 @@
 #include <variant>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/spelling.hpp"
 #include "adapters/config/yaml_reader.hpp"
 
 namespace quorate::agent {
@@ -317,26 +317,6 @@ Result<void> check_together(const Choices& choices) {
         return refused("etcd_arguments sets the timings of etcd too; keep one of the two",
                        "election_timeout");
     return {};
-}
-
-std::string nearest(std::string_view word, const std::vector<std::string>& known) {
-    std::pair<std::size_t, std::string> best{std::numeric_limits<std::size_t>::max(), {}};
-    for (const std::string& candidate : known) {
-        // Levenshtein's distance, one row at a time.
-        std::vector<std::size_t> row(candidate.size() + 1);
-        for (std::size_t i = 0; i < row.size(); ++i)
-            row[i] = i;
-        for (std::size_t i = 0; i < word.size(); ++i) {
-            std::size_t diagonal = std::exchange(row[0], i + 1);
-            for (std::size_t j = 0; j < candidate.size(); ++j) {
-                const std::size_t changed = diagonal + (word[i] == candidate[j] ? 0 : 1);
-                diagonal = row[j + 1];
-                row[j + 1] = std::min({changed, row[j] + 1, diagonal + 1});
-            }
-        }
-        if (row.back() < best.first) best = {row.back(), candidate};
-    }
-    return best.second;
 }
 
 }  // namespace quorate::agent

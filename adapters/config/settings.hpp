@@ -72,7 +72,4 @@ Result<void> check_together(const Choices& choices);
 using quorate::parse_span;
 using quorate::to_text;
 
-// The known word with the smallest edit distance.
-std::string nearest(std::string_view word, const std::vector<std::string>& known);
-
 }  // namespace quorate::agent

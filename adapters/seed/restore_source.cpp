@@ -262,8 +262,9 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments) {
     if (!arguments.time) return moment;
     const auto time = parse_rfc3339(*arguments.time);
     if (!time)
-        return refused("is not a time such as 2026-12-22T14:03:00Z or 2026-12-22T15:03:00+01:00",
-                       *arguments.time);
+        return refused(
+            "is not a time such as 10m, 2026-12-22T14:03:00Z or 2026-12-22T15:03:00+01:00",
+            *arguments.time);
     if (*time > clock::wall()) return refused("is in the future", *arguments.time);
     moment.time = *time;
     return moment;

@@ -123,6 +123,13 @@ class Release(unittest.TestCase):
         (self.here / "kubectl-quorate").symlink_to(self.tree / "bin/kubectl-quorate")
         self.assertIn("Usage: kubectl quorate", run(self.here / "kubectl-quorate", "--help"))
 
+    def test_the_package_has_manual_pages_and_completion(self):
+        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        share = self.tree / "usr/share"
+        self.assertIn(".TH kubectl-quorate 1", run("zcat", share / "man/man1/kubectl-quorate.1.gz"))
+        self.assertIn("#compdef quorate", (share / "zsh/vendor-completions/_quorate").read_text())
+        self.assertIn("status", run(self.tree / "usr/bin/kubectl_complete-quorate", "st"))
+
     def test_the_chart_is_complete(self):
         self.unpack("quorate-*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)

@@ -68,7 +68,7 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
     const fs::path page = cluster().layout().root() / "incident.html";
     const auto expect_report = [&](const char* ending) {
         cluster().await(std::string("a report with ") + ending, [&] {
-            return cluster().command({"report", "--since", "1h", "-o", page}).out.find(ending) !=
+            return cluster().command({"report", "--since", "1h", "--to", page}).out.find(ending) !=
                    std::string::npos;
         });
         EXPECT_NE(text_of(page).find("etcd on replica 1 was killed by signal 9"),
@@ -77,7 +77,7 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
     expect_report("were serving");
     cluster().stop_all();
     expect_report("replicas 0, 1 and 2 were not running etcd");
-    EXPECT_EQ(cluster().command({"report", "--since", "1ms", "-o", page}).status, 2);
+    EXPECT_EQ(cluster().command({"report", "--since", "1ms", "--to", page}).status, 2);
     cluster().start();
     cluster().await_steady(3);
 }

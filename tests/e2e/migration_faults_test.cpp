@@ -102,7 +102,7 @@ TEST_F(MigrationInterrupted, GoesOnWhenItsSeedAndItsProcessAreKilled) {
     signal_migration(SIGKILL);
     ASSERT_EQ(await_apply(), 0);
     expect_migrated();
-    for (const Cluster::Words& shows : {Cluster::Words{"explain"}, {"report", "-o", "-"}})
+    for (const Cluster::Words& shows : {Cluster::Words{"explain"}, {"report", "--to", "-"}})
         EXPECT_NE(cluster->command(shows).out.find("clients can switch"), std::string::npos)
             << shows[0];
     const auto journal = cluster->layout().cluster() / "migration.json";

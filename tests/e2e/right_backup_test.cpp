@@ -216,7 +216,15 @@ TEST_F(RightBackup, IsFoundInTheTimelineBeforeARestore) {
     // The same instant in another time zone.
     const std::string local =
         utc_text(then + hours(2)).substr(0, 19) + utc_stamp_ms(then).substr(15, 4) + "+02:00";
-    EXPECT_EQ(planned({"--to", local})["keys"], 7);
+    EXPECT_EQ(planned({"--at", local})["keys"], 7);
+
+    // Without a store it is the cluster's own, and a duration counts back from now.
+    ASSERT_EQ(cluster.command({"backup", "enable", store}).status, 0);
+    const auto day_ten_days_ago = [] { return utc_text(clock::wall() - hours(240)).substr(0, 10); };
+    const std::string day = day_ten_days_ago();
+    const std::string refusal = cluster.command({"restore", "plan", "--at", "10d ago"}).err;
+    EXPECT_NE(refusal.find(store), std::string::npos) << refusal;
+    EXPECT_TRUE(refusal.find(day) != refusal.npos || day != day_ten_days_ago()) << refusal;
 }
 
 TEST_F(RightBackup, OfANewClusterCanBeAnyMomentAndSaysWhatItLeavesOut) {

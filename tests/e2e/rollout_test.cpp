@@ -191,7 +191,7 @@ TEST_F(LongRollingRestart, IsFollowedFromAnotherTerminal) {
 TEST_F(LongRollingRestart, IsNamedInTheReportAndIsNoFault) {
     form_of(3);
     must({"set", "snapshot_count=777"});
-    const std::string summary = cluster().command({"report", "-o", scratch / "page.html"}).out;
+    const std::string summary = cluster().command({"report", "--to", scratch / "page.html"}).out;
     EXPECT_TRUE(says(summary, "A rolling restart (") && says(summary, "no fault")) << summary;
 }
 

@@ -39,7 +39,7 @@ class InFolder(unittest.TestCase):
 class Command(InFolder):
     def test_bad_input_gets_one_line_and_writes_nothing(self):
         for words in [[], ["missing"], [ROOT / "LICENSE"], [JOURNALS, "--since", "soon"], [JOURNALS, "--namespace", "n"],
-                      [JOURNALS, "-o", "."], [JOURNALS, "-o", "missing/page.html"]]:
+                      [JOURNALS, "--to", "."], [JOURNALS, "--to", "missing/page.html"]]:
             with self.subTest(words):
                 self.assertEqual(self.quorate("report", *words, succeeds=False).stderr.count("\n"), 1)
                 self.assertEqual(list(self.folder.iterdir()), [])
@@ -53,7 +53,7 @@ class Command(InFolder):
 
     def test_the_printed_page_is_the_written_one(self):
         self.quorate("report", JOURNALS)
-        self.assertTrue(self.quorate("report", JOURNALS, "-o", "-").stdout == self.page.read_text())
+        self.assertTrue(self.quorate("report", JOURNALS, "--to", "-").stdout == self.page.read_text())
 
     def test_a_pod_that_does_not_answer_is_named_and_the_others_are_used(self):
         statefulset = {"metadata": {"name": "replica", "namespace": "n"}, "spec": {"replicas": 3, "selector": {"matchLabels": {"a": "b"}}}}

@@ -104,7 +104,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     // The plugin uses the verbs of a pod, which also show the whole cluster.
     cluster().await("a pod's own status to say steady", [&] {
         return has(cluster().kubectl({"exec", "q-1", "--", "quorate", "status"}).out,
-                   "phase steady");
+                   "3 of 3 serve");
     });
     EXPECT_TRUE(has(cluster().must_kubectl({"exec", "q-1", "--", "quorate", "explain"}),
                     "replica 1 event"));
@@ -207,7 +207,7 @@ TEST_F(Kubectl, ALostMajorityWithReplicaZeroIsRebuiltFromTheLast) {
 
 TEST_F(Kubectl, ExportedJournalsReplayBitForBitWhileAgentsWrite) {
     form();
-    must_quorate({"journal", "export", "q", "--output", directory.path()});
+    must_quorate({"journal", "export", "q", "--to", directory.path()});
     for (int i = 0; i < 3; ++i) {
         const Ran replayed = run({directory / "kubectl-quorate", "replay", "--quiet",
                                   directory / ("q-" + std::to_string(i) + ".journal")});
@@ -215,7 +215,7 @@ TEST_F(Kubectl, ExportedJournalsReplayBitForBitWhileAgentsWrite) {
         EXPECT_TRUE(has(replayed.out, "q-" + std::to_string(i) + ": ")) << replayed.out;
         EXPECT_TRUE(has(replayed.out, "events agree")) << replayed.out;
     }
-    must_quorate({"report", "q", "--output", directory / "incident.html"});
+    must_quorate({"report", "q", "--to", directory / "incident.html"});
     EXPECT_TRUE(fs::exists(directory / "incident.html"));
     for (const auto& entry : fs::directory_iterator(directory.path()))
         EXPECT_FALSE(has(entry.path().filename(), ".part")) << entry.path();

@@ -1,36 +1,226 @@
 #include "tools/cli/command_line.hpp"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <iostream>
 #include <optional>
 
-#include "adapters/config/settings.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/cli/syntax.hpp"
 
 namespace quorate::cli {
 namespace {
 
-// Prints CLI11's message on one line, in the form of our own errors.
-Exit say(const CLI::App& app, const CLI::ParseError& error) {
-    const CLI::App* asked = &app;
-    std::string command = app.get_name();
-    while (!asked->get_subcommands().empty()) {
-        asked = asked->get_subcommands().front();
-        command += " " + asked->get_name();
-    }
-    std::string line = error.what();
-    for (char& c : line)
-        if (c == '\n') c = ' ';
-    std::vector<std::string> verbs;
-    for (const CLI::App* verb : asked->get_subcommands({}))
-        verbs.push_back(verb->get_name());
-    const std::vector<std::string> left = asked->remaining();
-    if (!verbs.empty() && !left.empty() && !left.front().starts_with("-"))
-        line = "unknown command \"" + left.front() + "\"; the closest match is \"" +
-               agent::nearest(left.front(), verbs) + "\"";
-    return fail(Exit::usage, line + "; " + command + " --help lists the choices");
+// An option has one kind of value in all verbs. Numbers are N.
+constexpr std::pair<const char*, const char*> value_names[] = {
+    {"DURATION",
+     " --timeout --wait --request-timeout --ttl --since --older-than --schedule --drill "
+     "--prove-every --until "},
+    {"DIR", " --dir --config-dir --keys --data --spool --workplace --snapshots --failures "},
+    {"FILE",
+     " --token-file --password-file --identity --cacert --cert --hosts-file "
+     "--report --kubeconfig --tape --scenario --waivers "},
+    {"PATH", " --to --journal --kubectl "},
+    {"RELEASE|PATH", " --etcd --through "},
+    {"NAME",
+     " --name --unit --user --group --cluster --context --namespace --as --as-group "
+     "--statefulset --kube-namespace --tls-san "},
+    {"URL", " --server --endpoint --datastore-endpoint "},
+    {"ADDRESS", " --bind --advertise --metrics "},
+    {"TOKEN", " --token --join-token --apply "},
+    {"KEY", " --key --before-delete --unset --signed-by --encrypt-to "},
+    {"SOURCE", " --from --use "},
+    {"STORE", " --backup "},
+    {"FORMAT", " --output --format "},
+    {"TIME", " --at "},
+    {"KEY=VALUE", " --set "},
+    {"KIND", " --give-up --for "},
+    {"RULES", " --keep "},
+    {"SIZE", " --storage "},
+    {"COMMAND", " --then "}};
+
+std::string in_capitals(std::string word) {
+    for (char& letter : word)
+        letter = static_cast<char>(std::toupper(letter));
+    return word;
 }
+
+std::string value_name_of(const std::string& option, const std::string& type) {
+    if (type.starts_with("INT") || type.starts_with("UINT") || type.starts_with("FLOAT"))
+        return "N";
+    for (const auto& [value, options] : value_names)
+        if (std::string_view(options).find(" " + option + " ") != std::string_view::npos)
+            return value;
+    return in_capitals(option.substr(2));
+}
+
+OptionSyntax syntax_of(const CLI::Option& option) {
+    OptionSyntax syntax;
+    const std::string type = option.get_type_name();
+    syntax.name = option.get_positional() ? in_capitals(option.get_name()) : option.get_name();
+    if (!option.get_snames().empty()) syntax.short_name = "-" + option.get_snames().front();
+    if (!syntax.is_argument() && option.get_expected_max() > 0)
+        syntax.value = value_name_of(syntax.name, type);
+    // CLI11 writes the type of one_of() as "TEXT:{a,b}".
+    if (const std::size_t open = type.find('{'); open != std::string::npos)
+        syntax.choices = CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
+    syntax.help = option.get_description();
+    syntax.default_value = option.get_default_str();
+    syntax.is_required = option.get_required();
+    syntax.is_list = option.get_items_expected_max() > 1;
+    return syntax;
+}
+
+std::string path_of(const CLI::App& app) {
+    if (app.get_parent() == nullptr) return "";
+    const std::string above = path_of(*app.get_parent());
+    return above.empty() ? app.get_name() : above + " " + app.get_name();
+}
+
+bool is_internal(const std::string& path, const Guide& guide) {
+    if (path.find(' ') != std::string::npos)
+        return std::ranges::count(guide.internal_paths, path) > 0;
+    return !guide.groups.empty() && std::ranges::none_of(guide.groups, [&](const auto& group) {
+        return std::ranges::count(group.verbs, path) > 0;
+    });
+}
+
+VerbSyntax syntax_of(const CLI::App& app, const Guide& guide) {
+    VerbSyntax verb{app.get_name(), path_of(app), app.get_description(), {}, {}};
+    verb.runs_alone = app.get_require_subcommand_min() == 0;
+    for (const CLI::Option* option : app.get_options())
+        if (option != app.get_help_ptr() && option != app.get_version_ptr())
+            verb.options.push_back(syntax_of(*option));
+    std::ranges::stable_partition(verb.options, &OptionSyntax::is_argument);
+    for (const CLI::App* below : app.get_subcommands({}))
+        if (!is_internal(path_of(*below), guide)) verb.verbs.push_back(syntax_of(*below, guide));
+    return verb;
+}
+
+class Program {
+  public:
+    Program(const std::string& name, const Guide& guide)
+        : guide_(guide), app_(guide.purpose, name) {
+        app_.set_version_flag("--version", name + " " + release());
+    }
+
+    Exit run(const std::function<void(const Verb&)>& add_verbs, int argc, char** argv) {
+        try {
+            add_verbs(Verb(app_, exit_));
+            add_verbs_about_itself(Verb(app_, exit_));
+            if (argc == 1) return print_help(app_);
+            if (argv[1] == std::string_view(completion_verb))
+                return print(completions(syntax(), {argv + 2, argv + argc}));
+            app_.parse(argc, argv);
+            return exit_;
+        } catch (const CLI::CallForHelp&) {
+            return print_help(asked_verb());
+        } catch (const CLI::Success& version) {
+            return print(std::string(version.what()) + "\n");
+        } catch (const CLI::ParseError& error) {
+            const CLI::App& verb = asked_verb();
+            return fail(Exit::usage, mistake_in(verb, error.what()) + "; see " +
+                                         command(path_of(verb)) + " --help");
+        } catch (const std::exception& error) {
+            return fail(Exit::failed, std::string("unexpected: ") + error.what());
+        }
+    }
+
+  private:
+    void add_verbs_about_itself(const Verb& program) {
+        const Verb help = program.add_verb("help", "describes a command, or all of them");
+        help.add_option("command", help_words_, "such as restore plan");
+        help.add_option("--format", help_format_, "print the whole reference, as man or markdown")
+            .one_of({"man", "markdown"})
+            .excludes({"command"});
+        help.runs([this] { return help_verb(); });
+        // kubectl completes the verbs of its plugins itself.
+        if (is_internal("completion", guide_) || guide_.groups.empty()) return;
+        const Verb completion = program.add_verb("completion", "prints the completion for a shell");
+        completion.add_option("shell", shell_, "bash, zsh or fish")
+            .one_of({"bash", "zsh", "fish"})
+            .required();
+        completion.runs([this] { return print(completion_script(shell_, app_.get_name())); });
+    }
+
+    Exit help_verb() {
+        if (help_format_ == "man") return print(manual_page(syntax()));
+        if (help_format_ == "markdown") return print(reference_page(syntax()));
+        const CLI::App* verb = &app_;
+        for (const std::string& word : help_words_) {
+            const auto named =
+                verb->get_subcommands([&](const CLI::App* one) { return one->get_name() == word; });
+            if (named.empty())
+                return fail(Exit::usage, unknown_verb(*verb, word) + "; see " +
+                                             command(path_of(*verb)) + " --help");
+            verb = named.front();
+        }
+        return print_help(*verb);
+    }
+
+    std::string unknown_verb(const CLI::App& above, const std::string& word) const {
+        const VerbSyntax listed = syntax_of(above, guide_);
+        std::vector<std::string> names;
+        for (const VerbSyntax& verb : listed.verbs)
+            names.push_back(verb.name);
+        std::string meant = near_word(word, names);
+        if (!meant.empty() && !listed.path.empty()) meant = listed.path + " " + meant;
+        if (listed.path.empty() && guide_.synonyms.contains(word)) meant = guide_.synonyms.at(word);
+        return "unknown command \"" + word + "\"" +
+               (meant.empty() ? "" : "; you may mean " + command(meant));
+    }
+
+    // CLI11 reports a missing option before one that is misspelled.
+    std::string mistake_in(const CLI::App& verb, std::string message) const {
+        const VerbSyntax listed = syntax_of(verb, guide_);
+        const std::vector<std::string> left = verb.remaining();
+        const auto stranger = std::ranges::find_if(
+            left, [](const std::string& word) { return word.starts_with('-') && word != "--"; });
+        if (!left.empty() && stranger != left.begin() && !listed.verbs.empty())
+            return unknown_verb(verb, left.front());
+        std::vector<std::string> names;
+        if (stranger != left.end()) {
+            for (const OptionSyntax& option : listed.options)
+                if (!option.is_argument()) names.push_back(option.name);
+            const std::string word = stranger->substr(0, stranger->find('='));
+            const std::string meant = near_word(word, names);
+            return "unknown option " + word + (meant.empty() ? "" : "; you may mean " + meant);
+        }
+        for (const VerbSyntax& below : listed.verbs)
+            names.push_back(below.name);
+        if (!listed.runs_alone && !listed.path.empty())
+            return listed.path + " needs one of: " + CLI::detail::join(names, ", ");
+        std::ranges::replace(message, '\n', ' ');
+        return message;
+    }
+
+    const CLI::App& asked_verb() const {
+        const CLI::App* verb = &app_;
+        while (!verb->get_subcommands().empty())
+            verb = verb->get_subcommands().front();
+        return *verb;
+    }
+
+    std::string command(const std::string& path) const {
+        return path.empty() ? app_.get_name() : app_.get_name() + " " + path;
+    }
+    ProgramSyntax syntax() const { return {app_.get_name(), guide_, syntax_of(app_, guide_)}; }
+    Exit print_help(const CLI::App& verb) const {
+        return print(help_text(syntax(), syntax_of(verb, guide_)));
+    }
+    static Exit print(const std::string& text) {
+        std::cout << text << std::flush;
+        return Exit::ok;
+    }
+
+    const Guide& guide_;
+    CLI::App app_;
+    Exit exit_ = Exit::ok;
+    std::vector<std::string> help_words_;
+    std::string help_format_;
+    std::string shell_;
+};
 
 }  // namespace
 
@@ -133,24 +323,11 @@ void Verb::passes_on(const std::function<Exit(std::vector<std::string>)>& act) c
     app_->callback([act, app = app_, exit = exit_] { *exit = act(app->remaining()); });
 }
 
-int run_program(const std::string& name, const std::string& purpose,
+int run_program(const std::string& name, const Guide& guide,
                 const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv) {
     print_only_text(std::cout);
     print_only_text(std::cerr);
-    CLI::App app(purpose, name);
-    app.set_version_flag("--version", name + " " + release());
-    Exit exit = Exit::ok;
-    try {
-        add_verbs(Verb(app, exit));
-        app.parse(argc, argv);
-    } catch (const CLI::Success& help) {
-        return app.exit(help);
-    } catch (const CLI::ParseError& error) {
-        exit = say(app, error);
-    } catch (const std::exception& error) {
-        exit = fail(Exit::failed, std::string("unexpected: ") + error.what());
-    }
-    return static_cast<int>(exit);
+    return static_cast<int>(Program(name, guide).run(add_verbs, argc, argv));
 }
 
 template Option Verb::add_option(const std::string&, std::string&, const std::string&) const;

@@ -16,6 +16,8 @@ class Option;
 
 namespace quorate::cli {
 
+struct Guide;
+
 // Each call adds a constraint and returns the same option.
 class Option {
   public:
@@ -70,7 +72,7 @@ class Verb {
 
 // Runs the verb that the arguments name, or prints help or an error. Returns the exit code of the
 // program.
-int run_program(const std::string& name, const std::string& purpose,
+int run_program(const std::string& name, const Guide& guide,
                 const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv);
 
 }  // namespace quorate::cli

@@ -71,6 +71,8 @@ std::string etcd_without_agents(const machine::Layout& layout) {
 }  // namespace
 
 std::string default_dir() {
+    if (const char* named = std::getenv("QUORATE_DIR"); named != nullptr && *named != '\0')
+        return named;
     if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
     std::error_code none;
     const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);

@@ -7,6 +7,7 @@
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/checkup/check.hpp"
 #include "tools/quorate/checkup/usage.hpp"
+#include "tools/quorate/guide.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/restore/prepare.hpp"
@@ -62,9 +63,14 @@ int main(int argc, char** argv) {
     quorate::delete_temporary_files_on_signals();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
-    const bool plugin = kubectl::is_plugin(argv[0]);
-    return run_program(
-        plugin ? "kubectl quorate" : "quorate",
-        "Keeps etcd quorate: forms, scales and heals a cluster, and explains each decision.",
-        plugin ? kubectl::add_verbs : add_verbs, argc, argv);
+    if (kubectl::is_plugins_completion(argv[0])) {
+        std::string verb = completion_verb;
+        std::vector<char*> words(argv, argv + argc);
+        words.insert(words.begin() + 1, verb.data());
+        return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc + 1,
+                           words.data());
+    }
+    if (kubectl::is_plugin(argv[0]))
+        return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc, argv);
+    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv);
 }

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "tools/cli/command_line.hpp"
+#include "tools/cli/syntax.hpp"
 #include "tools/simulator/verbs.hpp"
 
 int main(int argc, char** argv) {
@@ -12,6 +13,6 @@ int main(int argc, char** argv) {
     ::umask(077);  // xv runs etcd, with data and keys
     // gRPC prints an error for each connection that ends; xv ends them on purpose.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
-    return run_program("quorate sim", "simulates a cluster under faults", add_sim_verbs, argc,
-                       argv);
+    return run_program("quorate sim", {.purpose = "simulates a cluster under faults"},
+                       add_sim_verbs, argc, argv);
 }

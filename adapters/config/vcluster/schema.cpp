@@ -8,6 +8,7 @@
 #include <valijson/validator.hpp>
 #include <vector>
 
+#include "adapters/base/spelling.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/json/reader.hpp"
 #include "core/base/check.hpp"
@@ -83,7 +84,7 @@ std::string unknown_key(const Path& path, const json& known, const std::string& 
     for (const auto& [section, schema] : known.items())
         if (schema.contains("properties") && schema["properties"].contains(key))
             return nearest + below(below(path, section), key);
-    return nearest + below(path, agent::nearest(key, keys_of(known)));
+    return nearest + below(path, quorate::nearest(key, keys_of(known)));
 }
 
 std::string shown(const json& value) {

@@ -80,11 +80,11 @@ struct BadInput : testing::Test {
 };
 
 TEST_F(BadInput, AnUnknownFlagIsNamed) {
-    refused(try_up({"--repicas", "3"}), usage, {"--repicas", "up --help"});
+    refused(try_up({"--repicas", "3"}), usage, {"--repicas", "mean --replicas", "up --help"});
     nothing_was_made();
     refused(quorate({"sttus"}), usage, {"sttus", "status"});
     refused(quorate({"journal", "lst"}), usage, {"lst", "list"});
-    refused(quorate({}), usage, {"--help"});
+    refused(quorate({"journal"}), usage, {"list, verify, export", "journal --help"});
 }
 
 TEST_F(BadInput, AnUnknownKeyIsNamedWithTheNearest) {

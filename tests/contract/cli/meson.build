@@ -11,6 +11,8 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
     suite: 'contract', timeout: 600)
 endforeach
 
+test('help', find_program('help_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
+
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
   include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',

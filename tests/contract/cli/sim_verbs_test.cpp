@@ -110,8 +110,7 @@ TEST(SimVerbs, WhereTheSimulatorIsNotInstalledTheNextStepIsPrinted) {
 TEST(SimVerbs, HelpIsTheSimulators) {
     const Ran of_all = quorate({"sim", "--help"});
     EXPECT_EQ(of_all.status, 0);
-    EXPECT_NE(of_all.out.find("Usage: quorate sim [OPTIONS] SUBCOMMAND"), std::string::npos)
-        << of_all.out;
+    EXPECT_NE(of_all.out.find("Usage: quorate sim COMMAND"), std::string::npos) << of_all.out;
     const Ran of_one = quorate({"sim", "run", "--help"});
     EXPECT_NE(of_one.out.find("Usage: quorate sim run [OPTIONS]"), std::string::npos) << of_one.out;
 }

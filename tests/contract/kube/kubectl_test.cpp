@@ -161,7 +161,7 @@ TEST_F(KubectlQuorate, WaitEndsAfterItsTimeout) {
 
 TEST_F(KubectlQuorate, AReplicaThatDoesNotExistIsBadInputAndOneWithoutAPodIsUnreachable) {
     make_statefulset("one");
-    for (Words words : {Words{"log"}, {"explain"}, {"journal", "export", "-o", dir.path()}}) {
+    for (Words words : {Words{"log"}, {"explain"}, {"journal", "export", "--to", dir.path()}}) {
         words.insert(words.end(), {"--replica", "3"});
         EXPECT_THAT(quorate(words).err, HasSubstr("--replica: one has no replica 3"));
         words.back() = "2";

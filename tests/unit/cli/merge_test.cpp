@@ -209,11 +209,35 @@ TEST(Ordered, TheNextMayStartWhenThisOneIsReadyOrCanGoNoFurtherAlone) {
     EXPECT_FALSE(next_may_start("not JSON"));
 }
 
+TEST(Render, BeginsWithHowManyServeAndMayFail) {
+    agent::ClusterStatus status = merge(desired(3), answers(3));
+    const auto summary = [&] { return render_summary(status, Colour::none); };
+    EXPECT_TRUE(summary().starts_with("healthy: 3 of 3 serve, one may fail")) << summary();
+    status.phase = agent::Phase::degraded;
+    status.members[2].ready = false;
+    EXPECT_TRUE(summary().starts_with("degraded: 2 of 3 serve, none may fail")) << summary();
+    status.members[2].role = agent::Role::none;
+    EXPECT_NE(summary().find("none may fail"), std::string::npos) << "it may still vote";
+}
+
+TEST(Render, CallsNoClusterWithAProblemHealthy) {
+    agent::ClusterStatus status = merge(desired(3), answers(3));
+    status.problems.emplace_back();
+    EXPECT_TRUE(render_summary(status, Colour::none).starts_with("steady:"));
+}
+
+TEST(Render, ShowsIdsOnlyIfAskedTo) {
+    const agent::ClusterStatus status = merge(desired(3), answers(3));
+    for (const char* word : {"lineage", "MEMBER", " a1 "}) {
+        EXPECT_EQ(render_status(status, Colour::none).find(word), std::string::npos);
+        EXPECT_NE(render_status(status, Colour::none, "", Detail::verbose).find(word),
+                  std::string::npos);
+    }
+}
+
 TEST(Render, ShowsLeaderAndLag) {
     const std::string text = render_status(merge(desired(3), answers(3)), Colour::none);
-    EXPECT_NE(text.find("phase steady"), std::string::npos) << text;
-    EXPECT_NE(text.find("quorate-1  a1      leader  serving  yes    1    5"), std::string::npos)
-        << text;
+    EXPECT_NE(text.find("quorate-1  leader  serving  yes    1    5"), std::string::npos) << text;
     EXPECT_EQ(text.find('\x1b'), std::string::npos);
     EXPECT_EQ(text.find("CONTROL-PLANE"), std::string::npos);
 }

@@ -14,6 +14,11 @@ bool is_plugin(const char* program) {
     return program != nullptr && std::filesystem::path(program).filename() == "kubectl-quorate";
 }
 
+bool is_plugins_completion(const char* program) {
+    return program != nullptr &&
+           std::filesystem::path(program).filename() == "kubectl_complete-quorate";
+}
+
 void add_verbs(const Verb& program) {
     add_status(program, kubectl_locator);
     add_check(program, kubectl_locator);

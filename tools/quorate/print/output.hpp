@@ -8,7 +8,7 @@
 namespace quorate::cli {
 
 inline void add_output(const Verb& verb, std::string& output) {
-    verb.add_option("--output", output, "text or json").one_of({"text", "json"}).show_default();
+    verb.add_option("-o,--output", output, "text or json").one_of({"text", "json"}).show_default();
 }
 
 }  // namespace quorate::cli

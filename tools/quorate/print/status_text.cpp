@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/word_for.hpp"
+#include "core/rules/quorum.hpp"
 #include "core/rules/slow_disks.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/words.hpp"
@@ -20,9 +21,46 @@ std::string painted(const std::string& text, const char* code, Colour colour) {
     return colour == Colour::none ? text : std::string("\x1b[") + code + "m" + text + "\x1b[0m";
 }
 
-std::string phase_painted(Phase phase, Colour colour) {
+std::string verdict_painted(const agent::ClusterStatus& status, Colour colour) {
+    const Phase phase = status.phase;
+    if (phase == Phase::steady && status.problems.empty()) return painted("healthy", "32", colour);
     const bool is_grave = phase == Phase::parked || phase == Phase::quorum_lost;
-    return painted(word_for(phase), phase == Phase::steady ? "32" : is_grave ? "31" : "33", colour);
+    return painted(word_for(phase), is_grave ? "31" : "33", colour);
+}
+
+// A member whose role is not known may vote, and a voter of no replica may be down.
+std::string service_summary(const agent::ClusterStatus& status) {
+    std::size_t serving = 0, serving_voters = 0, voters = 0;
+    for (const MemberReport& member : status.members) {
+        const bool serves = member.ready || member.serves_without_agent;
+        const bool may_vote = member.role == agent::Role::voter ||
+                              (member.role == agent::Role::none && member.member_id != MemberId{});
+        serving += serves ? 1 : 0;
+        voters += may_vote ? 1 : 0;
+        serving_voters += serves && member.role == agent::Role::voter ? 1 : 0;
+    }
+    for (const agent::OtherMember& other : status.other_members)
+        voters += other.role == agent::Role::learner ? 0 : 1;
+    const std::size_t replicas = std::max<std::size_t>(desired_of(status).size(), serving);
+    const std::string count = std::to_string(serving) + " of " + std::to_string(replicas) +
+                              (serving == 1 ? " serves" : " serve");
+    if (serving_voters == 0) return count;
+    const std::size_t spare = serving_voters - std::min(serving_voters, quorum(voters));
+    return count + ", " +
+           (spare == 0   ? "none"
+            : spare == 1 ? "one"
+                         : std::to_string(spare)) +
+           " may fail";
+}
+
+std::string backup_summary(const agent::BackupReport& backup) {
+    if (!backup.known) return "";
+    if (is_off(backup)) return "; no backup";
+    if (!backup.running) return "; the backup is not running";
+    const std::string failing = backup.health == BackupHealth::failing ? ", failing since" : "";
+    if (!backup.age || backup.progress.stored_until == Instant{})
+        return failing.empty() ? "; the backup is starting" : "; the backup is failing";
+    return "; backed up " + kubectl::age_text(*backup.age) + " ago" + failing;
 }
 
 std::string control_plane_cell(const agent::ControlPlaneReport& report) {
@@ -100,7 +138,7 @@ std::string backup_progress(const agent::BackupReport& backup) {
 }
 
 // `has_own_names`: people have chosen the names, so these do not show the ordinals.
-std::string member_table(const MemberReports& members, bool has_own_names) {
+std::string member_table(const MemberReports& members, bool has_own_names, Detail detail) {
     std::vector<std::vector<std::string>> rows = {
         {"NAME", "MEMBER", "ROLE", "PHASE", "READY", "LAG", "REVISION", "DB", "ETCD", "CLIENT"}};
     const bool beside = any_control_plane(members);
@@ -115,6 +153,9 @@ std::string member_table(const MemberReports& members, bool has_own_names) {
         if (has_own_names)
             rows.back().insert(rows.back().begin() + 1, std::to_string(member.ordinal.value));
     }
+    if (detail == Detail::usual)
+        for (std::vector<std::string>& row : rows)
+            row.erase(row.begin() + (has_own_names ? 2 : 1));
     return render_table(rows);
 }
 
@@ -123,7 +164,9 @@ std::string member_table(const MemberReports& members, bool has_own_names) {
 MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
     MemberCells cells{.role = member.leader ? "leader" : word_for(member.role),
                       .phase = or_dash(member.phase),
-                      .ready = member.ready ? "yes" : "no",
+                      .ready = member.ready                  ? "yes"
+                               : member.serves_without_agent ? "no agent"
+                                                             : "no",
                       .etcd_version = or_dash(member.etcd_version),
                       .client_url = or_dash(member.client_url)};
     if (member.member_id != MemberId{}) cells.member_id = hex(member.member_id);
@@ -305,14 +348,23 @@ bool any_control_plane(const MemberReports& members) {
     });
 }
 
+std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
+    const std::string verdict = verdict_painted(status, colour) + ": ";
+    if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
+    if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
+    return verdict + service_summary(status) + backup_summary(status.backup) + "\n";
+}
+
 std::string render_status(const agent::ClusterStatus& status, Colour colour,
-                          const std::string& growth) {
-    std::string text = "phase " + phase_painted(status.phase, colour) + "   desired " +
-                       number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
-                       "   record " + number_or_dash(status.record_revision) + "   authority " +
-                       number_or_dash(status.authority) + "   lineage " +
-                       or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
-    text += member_table(status.members, status.prompt.is_on_server);
+                          const std::string& growth, Detail detail) {
+    std::string text = render_summary(status, colour);
+    if (detail == Detail::verbose)
+        text += std::string("phase ") + word_for(status.phase) + "   desired " +
+                number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
+                "   record " + number_or_dash(status.record_revision) + "   authority " +
+                number_or_dash(status.authority) + "   lineage " +
+                or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
+    text += member_table(status.members, status.prompt.is_on_server, detail);
     text += render_operation(status);
     text += render_space(status) + growth;
     text += render_others(status.other_members);
@@ -320,7 +372,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     text += render_troubles(status);
     text += render_set_aside(status.members);
     text += render_backup(status);
-    if (const auto& last = status.last_decision)
+    if (const auto& last = status.last_decision; last && detail == Detail::verbose)
         text += "last decision: " + named({last->replica}) + " #" +
                 std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";
     return text + render_problems(status.problems, status.prompt, colour);

@@ -9,13 +9,18 @@
 namespace quorate::cli {
 
 enum class Colour { none, ansi };
+enum class Detail { usual, verbose };  // only the second has ids and rule numbers
 
 using agent::MemberReports;
 
-// A heading, a table with one line for each member, the operation, and last the problems.
+// One line: "healthy: 3 of 3 serve, one may fail; backed up 4s ago". Its first word is the phase,
+// or "healthy" if that is steady and there is no problem.
+std::string render_summary(const agent::ClusterStatus& status, Colour colour);
+
+// That line, a table with one line for each member, the operation, and last the problems.
 // `growth`: a line that follows the forecast.
 std::string render_status(const agent::ClusterStatus& status, Colour colour,
-                          const std::string& growth = {});
+                          const std::string& growth = {}, Detail detail = Detail::usual);
 
 // The running operation with the way to cancel it, or the last one if it has failed; else empty.
 std::string render_operation(const agent::ClusterStatus& status);

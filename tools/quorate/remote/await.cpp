@@ -120,7 +120,10 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         if (const auto& last = status->operation;
             last && last->operation.id == awaited_operation && has_ended(last->operation))
             progress.show_step(*last);
-        if (has_come(awaited, *status)) return Exit::ok;
+        if (has_come(awaited, *status)) {
+            std::cerr << render_summary(*status, Colour::none) << std::flush;
+            return Exit::ok;
+        }
         if (const auto* operation = running_operation(*status)) {
             progress.show_step(*operation);
             awaited_operation = operation->operation.id;

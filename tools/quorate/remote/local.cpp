@@ -92,14 +92,17 @@ class DirectoryLocator final : public Locator {
     explicit DirectoryLocator(std::string dir) : dir_(std::move(dir)) {}
 
     void add_options(const Verb& verb) override {
-        verb.add_option("--dir", dir_, "directory of the cluster").show_default();
+        verb.add_option("--dir", dir_, "directory of the cluster; also $QUORATE_DIR")
+            .show_default();
     }
     void add_options_beside_paths(const Verb& verb) override {
         verb.add_option("--dir", dir_,
-                        "directory of a cluster that remembers the credentials of this store")
+                        "directory of a cluster that remembers this store and its credentials")
             .show_default();
     }
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override {
+        if (formats == Formats::of_status)
+            verb.add_flag("-v,--verbose", format.is_verbose, "also show ids and the last decision");
         if (formats == Formats::of_status)
             verb.add_flag(
                 "--own", format.own_status,
@@ -112,6 +115,13 @@ class DirectoryLocator final : public Locator {
     FoundRemote find() const override {
         if (auto home = must_be_home(home_at(dir_)); !home) return fail(Exit::usage, home.error());
         return {local_remote(dir_)};
+    }
+    Result<std::string> own_store() const override {
+        const auto settings =
+            QUORATE_TRY(agent::read_backup_settings(backup_settings_file(home_at(dir_))));
+        if (settings && !settings->store.empty()) return settings->store;
+        return refused("is missing, and no cluster in " + dir_ + " has had a backup; name one",
+                       "STORE");
     }
     std::optional<Exit> run_at_store(std::vector<std::string> words) const override {
         use_remembered_variables(home_at(dir_), words.at(1));
@@ -157,7 +167,8 @@ Exit LocalRemote::print_status(const OutputFormat& format) {
     nlohmann::json json = json_of(*seen);
     json.emplace("migration", json_of(migration));
     if (printed(format, json)) return Exit::ok;
-    std::cout << render_status(*seen, Colour::none, describe_growth(*this, *seen))
+    std::cout << render_status(*seen, Colour::none, describe_growth(*this, *seen),
+                               format.is_verbose ? Detail::verbose : Detail::usual)
               << render(migration) << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = machine::read_desired(layout_.desired()); !desired)

@@ -46,6 +46,7 @@ enum class MemberChoice {
 struct OutputFormat {
     std::string name;         // "json", "yaml", "wide"; "text" or empty: for people
     bool own_status = false;  // status --own
+    bool is_verbose = false;
 };
 
 class Remote {

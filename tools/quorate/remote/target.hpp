@@ -55,6 +55,10 @@ class Locator {
     virtual const char* watch_option() const = 0;
 
     virtual FoundRemote find() const = 0;
+    // For a verb that was given no store: that of the cluster's backup, also if it is turned off.
+    virtual Result<std::string> own_store() const {
+        return refused("is missing; name it, such as s3://backups/prod", "STORE");
+    }
     // Runs `quorate snapshot WORDS` where the store is, and returns its exit code. nullopt: this
     // process can use the store now. `words`: the verb, the store, and what follows.
     virtual std::optional<Exit> run_at_store(std::vector<std::string> words) const = 0;

@@ -1,7 +1,22 @@
 #include "tools/quorate/restore/source.hpp"
+
+#include "adapters/base/units.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
 #include "tools/quorate/give_up.hpp"
 
 namespace quorate::cli {
+namespace {
+
+// At once, so that a plan and the command that it prints mean the same moment.
+std::string as_absolute(const std::string& time) {
+    constexpr std::string_view suffix = " ago";
+    const auto ago =
+        parse_span(time.substr(0, time.size() - (time.ends_with(suffix) ? suffix.size() : 0)));
+    return ago && ago->us < clock::wall().us ? utc_text(clock::wall() - *ago) : time;
+}
+
+}  // namespace
 
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs) {
     for (const Option& option :
@@ -17,18 +32,19 @@ void add_choice_options(const Verb& verb, Source& source, const std::string& nee
 }
 
 void add_source_options(const Verb& verb, Source& source, MomentArguments& moment,
-                        const std::string& time_option, const std::string& needs) {
+                        const std::string& needs) {
     add_choice_options(verb, source, needs);
     for (const Option& option :
-         {verb.add_option(time_option, moment.time,
-                          "use the state at this time, such as 2026-12-22T14:03:00Z; needs a "
-                          "continuous backup"),
+         {verb.add_option(
+              "--at", [&moment](const std::string& time) { moment.time = as_absolute(time); },
+              "use the state at this time, such as 10m (ago) or 2026-12-22T14:03:00Z; needs a "
+              "continuous backup"),
           verb.add_option("--revision", moment.revision, "use the state at this revision")
-              .excludes({time_option}),
+              .excludes({"--at"}),
           verb.add_option("--before-delete", moment.deleted_key,
                           "use the state before this key or prefix was deleted, such as "
                           "/registry/namespaces/prod")
-              .excludes({time_option, "--revision"})})
+              .excludes({"--at", "--revision"})})
         if (!needs.empty()) option.needs(needs);
 }
 

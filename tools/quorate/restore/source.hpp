@@ -22,7 +22,7 @@ inline constexpr const char* identity_help =
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs = {});
 // Those, and the options for a moment.
 void add_source_options(const Verb& verb, Source& source, MomentArguments& moment,
-                        const std::string& time_option, const std::string& needs = {});
+                        const std::string& needs = {});
 // The same as words, for a command that is printed or run elsewhere.
 std::vector<std::string> choice_words(const Source& source);
 

@@ -237,7 +237,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
     verb.add_option("--snapshot", arguments.from.name, "snapshot in the store; default: the newest")
         .needs("--from");
     add_give_up(verb, arguments.from.give_up).needs("--from");
-    add_source_options(verb, arguments.from, arguments.moment, "--to", "--from");
+    add_source_options(verb, arguments.from, arguments.moment, "--from");
     verb.add_flag("--start-over", arguments.starts_over,
                   "use this machine again although its server was removed");
     verb.add_option("--timeout", arguments.timeout, "how long to wait for the other servers")

@@ -137,8 +137,7 @@ void add_journal_download(const Verb& journal, NewLocator new_locator) {
     arguments->locator->set_call_timeout(journal_download_timeout);
     arguments->locator->add_options(verb);
     arguments->add_replica(verb, "fetch only the journal of this replica");
-    verb.add_option("-o,--output", arguments->directory, "the directory to write to")
-        .show_default();
+    verb.add_option("--to", arguments->directory, "the directory to write to").show_default();
     verb.runs([arguments] { return download_journals(*arguments); });
 }
 

@@ -141,7 +141,7 @@ Exit write_incident(const ReportArguments& arguments,
         arguments.file != "-" && fs::exists(there) && !fs::is_regular_file(there))
         return fail(
             Exit::usage,
-            arguments.file + ": is not a regular file; use -o - to write the page to stdout");
+            arguments.file + ": is not a regular file; use --to - to write the page to stdout");
     ReportSources sources;
     if (!arguments.since.empty()) {
         const auto span = duration_of("--since", arguments.since);
@@ -176,7 +176,7 @@ Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
     const Verb verb =
         program.add_verb("report", "writes an HTML page with a timeline of what happened, and why");
     verb.add_option("--since", arguments.since, "only events newer than this, such as 2h");
-    verb.add_option("-o,--output", arguments.file, "output file, or - for stdout").show_default();
+    verb.add_option("--to", arguments.file, "output file, or - for stdout").show_default();
     return verb;
 }
 

@@ -49,7 +49,11 @@ class RestoreCommand {
     }
 
     Exit plan() {
-        const auto source = restores_.reach(arguments_.source);
+        Source named = arguments_.source;
+        const auto place = named.place.empty() ? arguments_.locator->own_store() : named.place;
+        if (!place) return fail(Exit::usage, place.error());
+        named.place = *place;
+        const auto source = restores_.reach(named);
         if (!source) return target_.print_failure(source.error());
         const auto member = target_.member(MemberChoice::any);
         if (!arguments_.partial.selection) return plan_whole(*source, member);
@@ -180,15 +184,11 @@ class RestoreCommand {
     std::optional<ClusterRecord> record_;  // as preview_whole() has read it
 };
 
-void add_source_place(const Verb& verb, RestoreArguments& arguments) {
-    verb.add_option("source", arguments.source.place, "snapshot store or snapshot file").required();
-}
-
 void add_source_content(const Verb& verb, RestoreArguments& arguments) {
     verb.add_option("--snapshot", arguments.source.name,
                     "snapshot in the store; default: the newest");
     add_give_up(verb, arguments.source.give_up);
-    add_source_options(verb, arguments.source, arguments.moment, "--to");
+    add_source_options(verb, arguments.source, arguments.moment);
     add_partial_restore_options(verb, arguments.partial);
 }
 
@@ -221,7 +221,8 @@ void add_restore(const Verb& program, NewLocator new_locator) {
     const auto [plan, apply] =
         add_plan_and_apply(verb, arguments, &RestoreCommand::apply_repeated_plan);
     for (const Verb& one : {plan, apply}) {
-        add_source_place(one, *arguments);
+        one.add_option("source", arguments->source.place, "snapshot store or snapshot file")
+            .required();
         arguments->locator->add_options(one);
         add_source_content(one, *arguments);
     }
@@ -237,7 +238,8 @@ Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
         "restore", "restores a running cluster, or some of its keys, from a backup");
     const auto [plan, apply] =
         add_plan_and_apply(verb, arguments, &RestoreCommand::apply_kept_plan);
-    add_source_place(plan, *arguments);
+    plan.add_option("source", arguments->source.place,
+                    "snapshot store or snapshot file; default: the store of the cluster's backup");
     add_source_content(plan, *arguments);
     arguments->locator->add_options(plan);
     arguments->add_format(plan);

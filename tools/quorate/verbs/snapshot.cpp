@@ -265,13 +265,17 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     auto arguments = std::make_shared<SnapshotArguments>();
     const auto add = [&](const char* name, const char* help) {
         const Verb one = verb.add_verb(name, help);
-        one.add_option("store", arguments->store, store_help).required();
+        const Option store = one.add_option("store", arguments->store, store_help);
+        if (std::string_view(name) == "delete") store.required();
         locator->add_options_beside_paths(one);
         return one;
     };
     const auto runs = [&](const Verb& one, Exit (*here)(const SnapshotArguments&),
                           const std::function<Words(const SnapshotArguments&)>& words) {
         one.runs([arguments, locator, here, words] {
+            const auto store = arguments->store.empty() ? locator->own_store() : arguments->store;
+            if (!store) return fail(Exit::usage, store.error());
+            arguments->store = *store;
             const auto there = locator->run_at_store(words(*arguments));
             return there ? *there : here(*arguments);
         });
@@ -283,7 +287,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
     got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     got.add_option("--to", arguments->to, "output file, or - for stdout").required();
-    add_source_options(got, arguments->source, arguments->moment, "--at");
+    add_source_options(got, arguments->source, arguments->moment);
     add_give_up(got, arguments->give_up);
     runs(got, get, [](const auto& a) {
         Words words = named("get", a);

@@ -272,14 +272,14 @@ void add_up(const Verb& program) {
                     "snapshot in the store; default: the newest")
         .needs("--from");
     add_give_up(verb, arguments->from.give_up).needs("--from");
-    add_source_options(verb, arguments->from, arguments->moment, "--to", "--from");
+    add_source_options(verb, arguments->from, arguments->moment, "--from");
     verb.add_flag("--begin-empty", arguments->begins_empty,
                   "create an empty cluster although its backup store has another cluster's data")
         .excludes({"--from"});
     verb.add_option("--backup", arguments->backup,
                     "back up continuously to file:///path, s3://bucket/prefix, "
                     "oci://registry/repository or rclone:REMOTE:path; none turns it off");
-    verb.add_flag("--detach", arguments->detach, "run in the background");
+    verb.add_flag("-d,--detach", arguments->detach, "run in the background");
     verb.add_flag("--no-tls", arguments->no_tls, "disable TLS for peers and clients");
     verb.add_option("--set", arguments->set,
                     "a setting as KEY=VALUE; repeatable; see docs/reference/settings.md")

@@ -1,0 +1,96 @@
+#include "tools/quorate/guide.hpp"
+
+namespace quorate::cli {
+
+// clang-format off
+Guide guide_to_quorate() {
+    return {
+        .purpose = "Runs etcd and keeps it quorate, on one machine or on several. For Kubernetes, "
+                   "see kubectl quorate.",
+        .groups = {
+            {"Start and stop",           {"up", "down", "server", "token"}},
+            {"Bring your data",          {"adopt", "migrate", "config"}},
+            {"Connect programs",         {"client", "auth", "certificates"}},
+            {"See what is going on",     {"status", "wait", "explain", "report", "log", "check", "usage"}},
+            {"Change a running cluster", {"scale", "set", "upgrade", "abort"}},
+            {"Back up and get back",     {"backup", "snapshot", "restore", "recover", "set-aside"}},
+            {"Study an incident",        {"journal", "replay"}},
+            {"This program",             {"help", "completion", "version"}}},
+        .internal_paths = {"adopt run", "backup run", "backup serve", "migrate run", "recover read",
+                           "restore prepare", "restore receive", "server tune"},
+        .examples = {
+            {"", "up --detach"},
+            {"", "backup enable file:///var/backups/etcd"},
+            {"", "status"},
+            {"up", "up --detach --replicas 5"},
+            {"up", "up --dir copy --port-base 12379 --from s3://backups/prod"},
+            {"server install", "server install --cluster-init"},
+            {"server install", "server install --server https://a:2382 --token TOKEN"},
+            {"server remove", "server remove c"},
+            {"adopt plan", "adopt plan --user root --password-file /root/etcd-password"},
+            {"adopt add", "adopt add --unit etcd --cluster-init"},
+            {"migrate plan", "migrate plan sqlite:///var/lib/rancher/k3s/server/db/state.db"},
+            {"client add", "client add shop --prefix /shop/"},
+            {"client add", "client add k3s --for k3s"},
+            {"certificates rotate", "certificates rotate --authority"},
+            {"status", "status -o json"},
+            {"wait", "wait --timeout 5m"},
+            {"explain", "explain --replica 1 --last 20"},
+            {"report", "report --since 2h --to incident.html"},
+            {"log", "log --replica 0"},
+            {"check", "check --endpoint http://127.0.0.1:2379"},
+            {"usage", "usage --prefix /registry/"},
+            {"scale", "scale 5 --wait"},
+            {"set", "set quota=8GiB"},
+            {"upgrade", "upgrade --etcd 3.7 --plan"},
+            {"backup enable", "backup enable file:///var/backups/etcd"},
+            {"backup enable", "backup enable s3://backups/prod --keep daily=7,weekly=5"},
+            {"snapshot list", "snapshot list"},
+            {"snapshot get", "snapshot get --at 10m --to etcd.db"},
+            {"restore plan", "restore plan --at 10m"},
+            {"restore plan", "restore plan --key /shop/prices"},
+            {"restore plan", "restore plan etcd.db"},
+            {"set-aside purge", "set-aside purge --older-than 7d"},
+            {"completion", "completion bash"}},
+        .synonyms = {
+            {"start", "up"}, {"create", "up"}, {"stop", "down"}, {"init", "server install"},
+            {"install", "server install"}, {"join", "server install"},
+            {"uninstall", "server uninstall"}, {"logs", "log"}, {"health", "status"},
+            {"info", "status"}, {"ps", "status"}, {"member", "status"}, {"members", "status"},
+            {"doctor", "check"}, {"cancel", "abort"}, {"update", "upgrade"}, {"import", "migrate"},
+            {"settings", "set"}, {"user", "client"}},
+        .common_options = {"--dir"}};
+}
+
+Guide guide_to_plugin() {
+    return {
+        .purpose = "Shows and changes an etcd that Quorate runs in Kubernetes. Helm installs it, and "
+                   "changes its size and its settings.",
+        .groups = {
+            {"See what is going on",     {"status", "wait", "members", "explain", "report", "log", "check", "usage"}},
+            {"Bring your data",          {"adopt"}},
+            {"Connect programs",         {"client", "auth", "certificates"}},
+            {"Change a running cluster", {"pause", "resume", "resize", "policy", "upgrade", "abort"}},
+            {"Back up and get back",     {"snapshot", "restore", "recover"}},
+            {"Study an incident",        {"journal", "replay"}},
+            {"This program",             {"help", "version"}}},
+        .examples = {
+            {"", "status --namespace db"},
+            {"", "restore plan s3://backups/prod --at 10m --namespace db"},
+            {"status", "status -n db -o wide"},
+            {"wait", "wait -n db --timeout 5m"},
+            {"report", "report -n db --since 2h --to incident.html"},
+            {"log", "log -n db --replica 0"},
+            {"adopt plan", "adopt plan -n apisix apisix-etcd"},
+            {"resize", "resize -n db --storage 20Gi"},
+            {"restore plan", "restore plan s3://backups/prod -n db --kube-namespace shop"}},
+        .synonyms = {
+            {"start", "resume"}, {"stop", "pause"}, {"logs", "log"}, {"health", "status"},
+            {"get", "status"}, {"describe", "status"}, {"backup", "snapshot"}, {"doctor", "check"},
+            {"cancel", "abort"}},
+        .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
+                           "--kubectl"}};
+}
+// clang-format on
+
+}  // namespace quorate::cli
