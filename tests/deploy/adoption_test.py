@@ -4,8 +4,10 @@
 usage: adoption_test.py ROOT QUORATE
 
 QUORATE_ADOPTIONS is the number of adoptions that are killed; the default is 12.
+QUORATE_PAUSES is how often the pause of writes is compared with a restart by hand; the default is 1.
 """
 
+import base64
 import concurrent.futures
 import json
 import os
@@ -13,6 +15,7 @@ import pathlib
 import random
 import re
 import shutil
+import statistics
 import subprocess
 
 import systemd_test
@@ -38,7 +41,12 @@ WantedBy=multi-user.target
 CLIENT = """set -eu
 etcdctl put lease-holder alive --lease $(etcdctl lease grant 5 | cut -d' ' -f2 | tee lease)
 etcdctl lease keep-alive $(cat lease) >/dev/null &
-etcdctl watch --rev 1 --prefix w/ >watched &
+# etcdctl ends its watch when a member has no leader. Programs then go on from their last event.
+echo '"mod_revision":0' >watched
+while sleep 0.1; do # a client's pause before it retries
+    last=$(grep -o '"mod_revision":[0-9]*' watched | tail -1 | cut -d: -f2)
+    etcdctl watch --rev $((last + 1)) --prefix w/ --write-out json >>watched || continue
+done &
 for n in $(seq 1000000); do
     [ -e stop ] && touch stopped && wait
     etcdctl --command-timeout 1s put w/$n x >/dev/null && echo w/$n $(date +%s.%N) >>acknowledged || true # a restart may fail it
@@ -168,7 +176,8 @@ class WithOwnersEtcd(WithMachines):
         self.assertLessEqual({key for key, _ in self.acknowledged()}, stored)
 
         def watched():
-            return re.findall(r"w/\d+", (self.d.root / "root/watched").read_text())
+            keys = re.findall(r'"key":"(.*?)"', (self.d.root / "root/watched").read_text())
+            return [base64.b64decode(key).decode() for key in keys]
         until("the last event", lambda: set(watched()) == stored)
         self.assertEqual(len(watched()), len(stored))
         self.assertEqual(self.etcdctl("get lease-holder --print-value-only"), "alive\n")
@@ -226,9 +235,14 @@ class Shapes(WithOwnersEtcd):
     def adopt_heal_and_undo(self):
         self.start_client()
         members = self.member_list()
-        by_hand = self.longest_pause(lambda: [server.must("systemctl restart etcd") for server in self.servers])
-        adopting = self.longest_pause(self.adopt)
-        print(f"longest pause: {adopting:.2f} s, and {by_hand:.2f} s by hand", end=" ", flush=True)
+        by_hand, adopting = [], []
+        for _ in range(int(os.environ.get("QUORATE_PAUSES", 1))):
+            if adopting:
+                self.undo()
+            by_hand.append(self.longest_pause(lambda: [server.must("systemctl restart etcd") for server in self.servers]))
+            adopting.append(self.longest_pause(self.adopt))
+        print(f"median of the longest pauses: {statistics.median(adopting):.2f} s, and "
+              f"{statistics.median(by_hand):.2f} s by hand", end=" ", flush=True)
         self.assertEqual(self.member_list(), members)
         self.await_steady()
         self.assertEqual(self.b.must("stat --format %U /proc/$(pgrep --exact etcd)"), "etcd\n")
