@@ -38,11 +38,14 @@ class Release(unittest.TestCase):
     def setUpClass(cls):
         cls.path = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 
-        def make(name, umask):
-            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, "--etcd", "3.5", cls.path / name, umask=umask)
+        def make(name, umask, more):
+            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, "--etcd", "3.5", *more, cls.path / name,
+                umask=umask)
 
+        for key in ("release", "stranger"):
+            run("ssh-keygen", "-t", "ed25519", "-N", "", "-f", cls.path / key)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(make, ("one", "two"), (0o022, 0o077)))
+            list(pool.map(make, ("one", "two"), (0o022, 0o077), ((), ("--sign", cls.path / "release"))))
 
     def setUp(self):
         self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -86,6 +89,18 @@ class Release(unittest.TestCase):
     def test_every_file_has_a_checksum(self):
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.path / "one")
         self.assertCountEqual([*re.findall(r"(.*): ", checked), "SHA256SUMS"], os.listdir(self.path / "one"))
+
+    def test_the_readme_accepts_only_the_signed_checksums_with_the_right_key(self):
+        (line,) = re.findall(r"^    (ssh-keygen .*)", (ROOT / "README.md").read_text(), re.MULTILINE)
+
+        def is_accepted(key, added):
+            (self.here / "release.pub").write_text((self.path / f"{key}.pub").read_text())
+            for name, more in (("SHA256SUMS", added), ("SHA256SUMS.sig", "")):
+                (self.here / name).write_text((self.path / "two" / name).read_text() + more)
+            return subprocess.run(["bash", "-c", line], cwd=self.here, capture_output=True).returncode == 0
+
+        self.assertEqual([is_accepted("release", ""), is_accepted("stranger", ""), is_accepted("release", "x")],
+                         [True, False, False])
 
     def test_the_readme_names_every_file(self):
         architecture = run("dpkg", "--print-architecture").strip()

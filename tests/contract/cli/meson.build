@@ -11,7 +11,9 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
     suite: 'contract', timeout: 600)
 endforeach
 
-test('help', find_program('help_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
+foreach name : ['help', 'old_backups']
+  test(name, find_program(name + '_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
+endforeach
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
   include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [json, threads])
