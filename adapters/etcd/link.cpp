@@ -5,6 +5,7 @@
 #include <grpcpp/security/credentials.h>
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,14 @@ namespace quorate::etcd {
 namespace {
 
 constexpr int message_size_max = 64 << 20;  // room for a member list or 10,000 keys
+constexpr Span login_patience = seconds(15);
+constexpr Span login_pause = seconds(3);
+constexpr const char* login_is_pending = "the login has not been answered yet";
+
+// By the clock of `like`.
+gpr_timespec from_now(Span span, gpr_timespec like) {
+    return gpr_time_add(gpr_now(like.clock_type), gpr_time_from_micros(span.us, GPR_TIMESPAN));
+}
 
 grpc::ChannelArguments channel_arguments() {
     grpc::ChannelArguments arguments;
@@ -84,6 +93,42 @@ gpr_timespec deadline_after(Span span) {
     return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_micros(span.us, GPR_TIMESPAN));
 }
 
+struct Link::UnaryCall {
+    UnaryCall(Channel channel, const char* method, const std::string& request,
+              const std::string& token, gpr_timespec until)
+        : used(std::move(channel)) {
+        if (!token.empty()) context.AddMetadata("token", token);
+        context.set_deadline(until);
+        call = grpc::GenericStub(used.way).PrepareUnaryCall(&context, method, buffer_of(request),
+                                                            &steps);
+        call->StartCall();
+        call->Finish(&response, &status, nullptr);
+    }
+    ~UnaryCall() {
+        if (!has_ended) context.TryCancel();
+        await();
+    }
+
+    // False: it has not ended by then, and goes on.
+    bool await(gpr_timespec until = gpr_inf_future(GPR_CLOCK_MONOTONIC)) {
+        void* tag = nullptr;
+        bool is_ok = false;
+        has_ended =
+            has_ended || steps.AsyncNext(&tag, &is_ok, until) != grpc::CompletionQueue::TIMEOUT;
+        return has_ended;
+    }
+
+    const Channel used;
+    grpc::ClientContext context;
+    grpc::CompletionQueue steps;
+    grpc::ByteBuffer response;
+    grpc::Status status;
+    std::unique_ptr<grpc::GenericClientAsyncResponseReader> call;
+    bool has_ended = false;
+};
+
+Link::~Link() = default;
+
 Link::Link(Url url, std::optional<Tls> tls, std::string address, std::optional<Login> login)
     : url_(std::move(url)),
       tls_(std::move(tls)),
@@ -137,20 +182,49 @@ std::vector<FileStamp> Link::stamps() const {
     return tls_ ? stamps_of({tls_->ca, tls_->cert, tls_->key}) : std::vector<FileStamp>{};
 }
 
-Answer<std::string> Link::log_in(gpr_timespec until) {
+// Only over a connection that exists: a new address of the member must be noticed soon.
+Answer<std::string> Link::send_login(gpr_timespec until) {
     pb::AuthUserRequest request;
     request.set_name(login_->user);
     request.set_password(login_->password);
-    auto answer = send(methods::authenticate.path, request.SerializeAsString(), "", until);
+    for (;;) {
+        if (!logins_.pending) {
+            const Channel used = channel();
+            const bool is_connected = used.way->GetState(false) == GRPC_CHANNEL_READY;
+            logins_.pending = std::make_unique<UnaryCall>(
+                used, methods::authenticate.path, request.SerializeAsString(), "",
+                is_connected ? gpr_time_max(until, from_now(login_patience, until)) : until);
+            if (!is_connected) logins_.pending->await();
+        }
+        if (!logins_.pending->await(until)) return Unknown{login_is_pending};
+        if (auto answer = answer_of(*std::exchange(logins_.pending, nullptr))) return *answer;
+    }
+}
+
+Answer<std::string> Link::log_in(gpr_timespec until) {
+    const std::chrono::milliseconds left(
+        gpr_time_to_millis(gpr_time_sub(until, gpr_now(until.clock_type))));
+    const std::unique_lock lock(logins_.mutex, std::chrono::system_clock::now() + left);
+    if (!lock) return Unknown{login_is_pending};
+    const auto keep = [&](Answer<std::string> answer) {
+        logins_.kept_until = from_now(login_pause, gpr_now(GPR_CLOCK_MONOTONIC));
+        return *(logins_.kept = std::move(answer));
+    };
+    if (logins_.kept && gpr_time_cmp(gpr_now(GPR_CLOCK_MONOTONIC), logins_.kept_until) < 0)
+        return *logins_.kept;
+    auto answer = send_login(until);
     if (const auto* refusal = std::get_if<Refused>(&answer))
-        if (refusal->refusal == Refusal::learner_unsupported && !login_->other_members.empty())
-            return log_in_elsewhere(until);
+        if (refusal->refusal == Refusal::learner_unsupported && !login_->other_members.empty()) {
+            // A learner that is behind takes a new token no sooner than the last one.
+            answer = log_in_elsewhere(until);
+            return std::holds_alternative<std::string>(answer) ? keep(answer) : answer;
+        }
     if (const auto* unclear = std::get_if<Unknown>(&answer)) {
         if (unclear->text.ends_with(authentication_is_off)) return std::string();
         if (unclear->text.find(login_failed) != std::string::npos)
-            return Refused{Refusal::not_possible,
-                           "permission denied: etcd does not know the user " + login_->user +
-                               " with this password"};
+            return keep(
+                Refused{Refusal::not_possible, "permission denied: etcd does not know the user " +
+                                                   login_->user + " with this password"});
     }
     return then<std::string>(
         std::move(answer), [](const std::string& bytes) -> Answer<std::string> {
@@ -164,18 +238,29 @@ Answer<std::string> Link::log_in(gpr_timespec until) {
         });
 }
 
-// Each attempt asks the next member, so that one that hangs does not take the time of all.
+// After a failure it asks the next member, so that one that hangs does not take the time of all.
+// The caller holds the lock of the logins.
 Answer<std::string> Link::log_in_elsewhere(gpr_timespec until) {
-    std::unique_lock lock(mutex_);
-    const std::size_t next = logins_elsewhere_++ % login_->other_members.size();
-    lock.unlock();
-    const auto url = parse_url(login_->other_members[next]);
-    if (!url) return Unknown{url.error().what};
-    std::optional<Tls> tls = tls_;
-    if (tls) tls->server_name.clear();
-    const auto link = create(*url, tls, {}, Login{login_->user, login_->password});
-    if (!link) return Unknown{link.error().what};
-    return (*link)->log_in(until);
+    if (!logins_.elsewhere) {
+        const std::vector<std::string>& others = login_->other_members;
+        const auto url = parse_url(others[logins_.next_member++ % others.size()]);
+        if (!url) return Unknown{url.error().what};
+        std::optional<Tls> tls = tls_;
+        if (tls) tls->server_name.clear();
+        auto link = create(*url, tls, {}, Login{login_->user, login_->password});
+        if (!link) return Unknown{link.error().what};
+        logins_.elsewhere = std::move(*link);
+    }
+    Link& other = *logins_.elsewhere;
+    const bool was_connected = other.channel().way->GetState(false) == GRPC_CHANNEL_READY;
+    auto answer = other.log_in(until);
+    const bool has_connected =
+        !was_connected && other.channel().way->GetState(false) == GRPC_CHANNEL_READY;
+    const bool may_still_answer =
+        other.logins_.pending || (has_connected && std::holds_alternative<Unknown>(answer));
+    if (!may_still_answer && !std::holds_alternative<std::string>(answer))
+        logins_.elsewhere.reset();
+    return answer;
 }
 
 // A token ends when it is unused for five minutes, when the member restarts, and for some kinds of
@@ -214,25 +299,20 @@ Answer<Done> Link::read(const char* method, const std::string& request, gpr_time
 Answer<std::string> Link::send(const char* method, const std::string& request,
                                const std::string& token, gpr_timespec until) {
     for (;;) {
-        const Channel used = channel();
-        grpc::ClientContext context;
-        if (!token.empty()) context.AddMetadata("token", token);
-        context.set_deadline(until);
-        grpc::CompletionQueue steps;
-        grpc::ByteBuffer response;
-        grpc::Status status;
-        const auto call = grpc::GenericStub(used.way).PrepareUnaryCall(&context, method,
-                                                                       buffer_of(request), &steps);
-        call->StartCall();
-        call->Finish(&response, &status, nullptr);
-        wait(steps);
-        if (status.ok()) {
-            accepted(used);
-            return bytes_in(response);
-        }
-        NotDone why = failed(used, status);
-        if (!turn_to_accepted(used, why)) return not_done<std::string>(std::move(why));
+        UnaryCall call(channel(), method, request, token, until);
+        call.await();
+        if (auto answer = answer_of(call)) return std::move(*answer);
     }
+}
+
+std::optional<Answer<std::string>> Link::answer_of(UnaryCall& ended) {
+    if (ended.status.ok()) {
+        accepted(ended.used);
+        return bytes_in(ended.response);
+    }
+    NotDone why = failed(ended.used, ended.status);
+    if (turn_to_accepted(ended.used, why)) return std::nullopt;
+    return not_done<std::string>(std::move(why));
 }
 
 Answer<Done> Link::stream(const char* method, const std::string& request, const std::string& token,

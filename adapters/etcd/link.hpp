@@ -47,6 +47,8 @@ class Link {
                                                 std::string address = {},
                                                 std::optional<Login> login = {});
 
+    ~Link();
+
     const Url& url() const { return url_; }
     const std::optional<Tls>& tls() const { return tls_; }
 
@@ -70,13 +72,30 @@ class Link {
         Credentials allowed;
     };
 
+    struct UnaryCall;
+    // etcd spends up to a second of a slow processor on each password, also if the caller has gone.
+    // Probes that each logged in anew would keep a member too busy to answer any of them. So a
+    // login outlasts its caller, and the next caller waits for the same one.
+    struct Logins {
+        std::timed_mutex mutex;
+        std::unique_ptr<UnaryCall> pending;
+        std::unique_ptr<Link> elsewhere;
+        std::size_t next_member = 0;
+        std::optional<Answer<std::string>>
+            kept;  // an answer that is not worth asking for again yet
+        gpr_timespec kept_until{};
+    };
+
     Link(Url url, std::optional<Tls> tls, std::string address, std::optional<Login> login);
+    // nullopt: it is to be sent again, with other certificates.
+    std::optional<Answer<std::string>> answer_of(UnaryCall& ended);
     // `token`: empty for none.
     Answer<std::string> send(const char* method, const std::string& request,
                              const std::string& token, gpr_timespec until);
     Answer<Done> stream(const char* method, const std::string& request, const std::string& token,
                         gpr_timespec until, const Take& take);
     Answer<std::string> log_in(gpr_timespec until);
+    Answer<std::string> send_login(gpr_timespec until);
     Answer<std::string> log_in_elsewhere(gpr_timespec until);
     template <class T, class Attempt>
     Answer<T> with_token(gpr_timespec until, const Attempt& attempt);
@@ -102,7 +121,7 @@ class Link {
     const std::optional<Login> login_;
     std::mutex mutex_;
     std::optional<std::string> token_;  // of the last login; empty: authentication was off
-    std::size_t logins_elsewhere_ = 0;
+    Logins logins_;
     Channel channel_;
     Credentials accepted_;  // by the member, in the last call that reached it; null: none yet
     std::vector<FileStamp> stamps_;  // of the files that `of_files_` was made from

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "adapters/etcd/user_admin.hpp"
 #include "adapters/pki/pki.hpp"
 #include "tests/support/etcd.hpp"
 
@@ -366,6 +367,19 @@ TEST(Snapshot, ADeadPortLeavesNoFile) {
     EXPECT_EQ(refusal_of((*client)->snapshot(dir.path() / "s.db", patience)),
               Refusal::not_reachable);
     EXPECT_TRUE(std::filesystem::is_empty(dir.path()));
+}
+
+// Each abandoned login would cost the member as much as one that succeeds.
+TEST(EtcdLogin, ThatTakesLongerThanEachCallIsNotAbandoned) {
+    Cluster cluster({.arguments = {"--bcrypt-cost=13"}});
+    Endpoint endpoint = cluster.at(0).endpoint();
+    const auto users = UserAdmin::at({endpoint.client_url, std::nullopt});
+    ASSERT_TRUE(eventually([&] { return users->require_root_password("secret").has_value(); }));
+    endpoint.login = Login{root, "secret"};
+    const auto client = Client::create(endpoint, std::nullopt).value();
+    EXPECT_TRUE(eventually([&] {
+        return std::holds_alternative<Revision>(client->put("key", "value", milliseconds(100)));
+    }));
 }
 
 }  // namespace
