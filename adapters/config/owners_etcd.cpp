@@ -150,6 +150,10 @@ std::filesystem::path or_system_cas(const std::filesystem::path& named) {
     return found == std::end(system_ca_files) ? system_ca_files[0] : *found;
 }
 
+std::filesystem::path unpublished_member_file(const machine::Layout& layout) {
+    return layout.cluster() / "new-member.json";
+}
+
 template <class Value>
 Result<std::optional<Value>> read_as_json(const std::filesystem::path& file) {
     const auto text = QUORATE_TRY(read_file(file));
@@ -328,6 +332,16 @@ Result<std::optional<OwnersEtcd>> read_owners_etcd(const machine::Layout& layout
 
 Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart& start) {
     return replace_file(layout.owners_start(), json_lines(start) + "\n");
+}
+
+Result<std::optional<ReplicaAddress>> read_unpublished_member(const machine::Layout& layout) {
+    return read_as_json<ReplicaAddress>(unpublished_member_file(layout));
+}
+
+Result<void> write_unpublished_member(const machine::Layout& layout,
+                                      const std::optional<ReplicaAddress>& member) {
+    const std::filesystem::path file = unpublished_member_file(layout);
+    return member ? replace_file(file, json_lines(*member) + "\n") : remove_tree(file);
 }
 
 Result<void> check_urls(const ReplicaAddress& member) {

@@ -101,6 +101,11 @@ class OwnersEtcd {
 Result<std::optional<OwnersEtcd>> read_owners_etcd(const machine::Layout& layout);
 Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart& start);
 
+// The member of a server that has just joined, until the other servers know it; nullopt: they do.
+Result<std::optional<ReplicaAddress>> read_unpublished_member(const machine::Layout& layout);
+Result<void> write_unpublished_member(const machine::Layout& layout,
+                                      const std::optional<ReplicaAddress>& member);
+
 Result<void> check_urls(const ReplicaAddress& member);
 
 // As consensus::AdoptedMembers; none: the cluster is not an adopted one.

@@ -150,21 +150,22 @@ static Finding owner_refuses_agents(const AgentConfig& config) {
     constexpr const char* in_values =
         "put the password of the etcd user root into auth.rbac of the Helm values, or into its "
         "Secret, and restart the StatefulSet";
-    return {
-        .topic = Topic::replica,
-        .replica = config.self,
-        .what = "etcd authentication rejects the agents",
-        .doing = "members keep serving, but none can be added or replaced",
-        .next_step = {in_a_pod(config) ? in_values
-                      : start.access.user.empty()
-                          ? "on each machine, add --user and --password-file of a user with the "
-                            "role root after `adopt run` in the drop-in of " +
-                                start.unit + ", and restart that unit"
-                          : "give the user " + start.access.user +
-                                " the role root, or put its "
-                                "password into " +
-                                start.access.password_file +
-                                " on each machine and run systemctl reload " + start.unit}};
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = "etcd authentication rejects the agents",
+            .doing = "members keep serving, but none can be added or replaced",
+            .next_step = {
+                in_a_pod(config) ? in_values
+                : start.access.user.empty()
+                    ? "on each machine, add --user and --password-file of a user with the "
+                      "role root after `adopt run` in the drop-in of " +
+                          start.unit +
+                          ", let the unit's user read that file, and restart one unit at a time"
+                    : "give the user " + start.access.user +
+                          " the role root, or put its "
+                          "password into " +
+                          start.access.password_file +
+                          " on each machine and run systemctl reload " + start.unit}};
 }
 
 Finding agents_are_refused(const AgentConfig& config) {

@@ -44,8 +44,9 @@ struct HelloReply {
     std::string cluster;     // its name; empty: this machine waits for a cluster too
     std::string cas;         // PEM
     Instant wall;
-    bool serves = false;    // so all its ports are open
-    Addresses others = {};  // of the other acceptors that answer it
+    bool serves = false;                       // so all its ports are open
+    Addresses others = {};                     // of the other acceptors that answer it
+    std::vector<ReplicaAddress> members = {};  // of its servers, if the cluster is an adopted one
 };
 struct JoinRequest {
     std::string name;

@@ -227,6 +227,10 @@ class WithOwnersEtcd(WithMachines):
         self.assertEqual(server.must(files), before)
 
 
+def join_token_of(server):
+    return re.search(r"--join-token \S+", server.must("quorate token create")).group(0)
+
+
 def printed_command(text):
     return re.search(r"^  (sudo quorate adopt apply .*)", text, re.MULTILINE).group(1)
 
@@ -402,8 +406,18 @@ class NewMembers(WithOwnersEtcd):
         printed = self.a.must(found + " --user root --password-file /root/password")
         self.use_endpoints("https")
         self.client_settings += CLIENTS_KEYS
-        for server in (self.b, self.c):
-            server.must(re.search(r"sudo quorate adopt add .*", printed).group(0).replace("FILE", "/root/password"))
+        add = re.search(r"sudo quorate adopt add .*", printed).group(0).replace("FILE", "/root/password")
+        self.assert_refused(self.b, add.split(" --user")[0], "refuses the agents")
+        self.assert_refused(self.b, add.replace("/root/password", "/etc/hostname"), "refuses the agents")
+        self.assert_refused(self.a, found, "is a server already")
+        flags, files = files_of(self.b)
+        self.b.must("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=b -keyout /etc/owner/x.key -out /etc/owner/x.crt;"
+                    "chmod 644 /etc/owner/x.*")
+        self.write_unit(self.b, "3.6", re.sub(r"(peer-\w+-file /etc/owner/)own", r"\1x", flags), files)
+        self.assert_refused(self.b, add, "peer certificates")
+        self.write_unit(self.b, "3.6", flags, files)
+        for server in (self.b, self.c, self.c):
+            server.must(add)
         self.assertIn("denied", self.d.attempt(self.client_settings + "etcdctl put a b").stderr)
         self.client_settings += "export ETCDCTL_USER=root:secret\n"
         self.await_steady()
@@ -426,11 +440,16 @@ class NewMembers(WithOwnersEtcd):
         self.assertIn("holds data", self.b.attempt(self.command_to_add()).stderr)
         self.b.must(f"mv {DATA}/member /root; {self.command_to_add()}")
         self.await_voters(["pg_a", "pg_c", "z"])
+        self.a.must("quorate server remove z")
+        self.assertIn("was removed", self.b.must("quorate adopt undo"))
+        self.write_plain_unit(self.b, name="z", **{"initial-advertise-peer-urls": "http://10.77.0.2:2380"})
+        self.b.must(f"rm -r {DATA}/member; {self.command_to_add()}")
+        self.assertIn("z, http://10.77.0.2:2380", self.member_list())
         self.assertEqual(self.a.must("pgrep --exact etcd"), etcd)
 
         # By name it is the third member now, and it has the second ordinal.
         self.undo([self.b])
-        token = self.a.must("quorate token create").split("\n")[1]
+        token = join_token_of(self.a)
         self.b.must(printed_command(self.b.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
         self.await_voters(["pg_a", "pg_c", "z"])
         self.assert_client_lost_nothing()
@@ -453,6 +472,8 @@ class NewMembers(WithOwnersEtcd):
         members, add = self.member_list(), self.command_to_add()
         for changes, text in (({"name": ""}, "name is not set"), ({"name": "pg_b"}, "the same name and URLs"),
                               ({"initial-advertise-peer-urls": "https://c:2380"}, "TLS on the same ports"),
+                              ({"initial-advertise-peer-urls": "http://localhost:2380"}, "is no address"),
+                              ({"initial-advertise-peer-urls": "http://d:2380"}, "does not find this machine"),
                               ({"force-new-cluster": "true"}, "force-new-cluster"),
                               ({"data-dir": "/usr/etcd"}, "cannot start")):
             self.write_plain_unit(self.c, **changes)
@@ -461,6 +482,8 @@ class NewMembers(WithOwnersEtcd):
         self.assert_refused(self.c, re.sub("--join-token .*", "--join-token 0123456789abcdef", add), "token")
         self.assertIn("quorate adopt add", self.c.attempt(
             re.sub("adopt add --unit \\S+", "server install --etcd /usr/local/bin/etcd", add).replace("join-", "")).stderr)
+        self.c.must("quorate adopt add --unit etcd --cluster-init")
+        self.assert_refused(self.c, add, "is a server of cluster")
         self.assertEqual(self.member_list(), members)
 
 
@@ -680,7 +703,7 @@ class PlainCluster(WithOwnersEtcd):
             server = draws.choice([one for one in self.servers if one not in adopted])
             apply = printed_command(server.must("quorate adopt plan"))
             if adopted:
-                apply = apply.replace("--join-token JOIN-TOKEN", adopted[0].must("quorate token create").split("\n")[1])
+                apply = apply.replace("--join-token JOIN-TOKEN", join_token_of(adopted[0]))
             killed(server, apply)
             if draws.random() < 0.3:
                 give_back(server)

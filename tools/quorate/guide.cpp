@@ -29,6 +29,7 @@ Guide guide_to_quorate() {
             {"server remove", "server remove c"},
             {"adopt plan", "adopt plan --user root --password-file /root/etcd-password"},
             {"adopt add", "adopt add --unit etcd --cluster-init"},
+            {"adopt add", "adopt add --unit etcd --server https://a:2382 --join-token TOKEN"},
             {"migrate plan", "migrate plan sqlite:///var/lib/rancher/k3s/server/db/state.db"},
             {"client add", "client add shop --prefix /shop/"},
             {"client add", "client add k3s --for k3s"},

@@ -8,6 +8,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/etcd/url.hpp"
 #include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -131,6 +132,24 @@ Result<void> check_settings_agree(const std::vector<std::string>& given,
     return {};
 }
 
+std::vector<ReplicaAddress> members_of_servers(const machine::Layout& layout,
+                                               const consensus::ServerView& view) {
+    std::vector<ReplicaAddress> members =
+        agent::read_adopted_members(layout).value_or(std::vector<ReplicaAddress>());
+    std::erase_if(members, [&](const ReplicaAddress& member) {
+        return !view.state || !server_named(*view.state, member.name);
+    });
+    return members;
+}
+
+// The agents look for that of a member on the host of its peer URL. Blocks.
+std::string wrong_peer_host(const ReplicaAddress& member, const ServerOptions& options) {
+    const auto address = resolve(etcd::parse_url(member.peer_url).value_or(etcd::Url()).host);
+    if (address && closed_port_of(*address, options).empty()) return "";
+    return "server " + options.name + " does not find this machine at its peer URL " +
+           member.peer_url + "; correct initial-advertise-peer-urls, or DNS";
+}
+
 // A handover gets its replica here, because the applicant knows only the members that are left.
 Result<std::optional<consensus::HandOver>> fit_to_adopted_members(
     const machine::Layout& layout, const consensus::ServerView& view,
@@ -248,7 +267,8 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
     if (!joining)
         return send({consensus::HelloReply{
             replication_.boot(), hello.cluster, small_file(layout_.pki() / "ca.crt"), clock::wall(),
-            hooks_.member_serves(), other_acceptors(replication_.view())}});
+            hooks_.member_serves(), other_acceptors(replication_.view()),
+            members_of_servers(layout_, replication_.view())}});
     if (token->ends != Instant{} && token->ends <= clock::wall())
         return send({consensus::JoinReply{"the token expired at " + utc_text(token->ends) +
                                           ", and it is " + utc_text(clock::wall()) +
@@ -275,9 +295,11 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
     const std::optional<consensus::HandOver>& handover = *fitted;
     // A member that is given back needs none of its ports.
     const bool stays = !handover || handover->claim == VolumeClaim::adopting;
-    tasks_.run([this, reply, limit, applicant, handover, stays, view = replication_.view()] {
-        const std::string refusal =
-            stays ? closed_way_to(applicant.address, layout_, options_, view) : "";
+    tasks_.run([this, reply, limit, applicant, handover, stays, member = request.member,
+                view = replication_.view()] {
+        std::string refusal = member ? wrong_peer_host(*member, options_) : "";
+        if (stays && refusal.empty())
+            refusal = closed_way_to(applicant.address, layout_, options_, view);
         return std::function<void()>([this, reply, limit, applicant, handover, refusal] {
             if (!refusal.empty()) return reply({refusal});
             if (handover) return hand_over(*handover, applicant.address, reply);

@@ -342,6 +342,8 @@ class FirstStart {
 
     Result<StartOutcome> join(const std::vector<Knock>& knocks) {
         const Knock& knock = best_of(knocks);
+        if (start_.check_members && knock.answer->is_proven && !knock.answer->reply.members.empty())
+            QUORATE_TRY(start_.check_members(knock.answer->reply.members));
         const consensus::JoinRequest request{
             options_.name, id_, advertised_address(options_), etcd_.version, start_.settings, {},
             start_.member};
@@ -351,6 +353,7 @@ class FirstStart {
         if (!self) return refused("has not listed this server", knock.named);
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
             QUORATE_TRY(write_joined_server(filled, *self, options_, reply));
+            if (start_.member) QUORATE_TRY(agent::write_unpublished_member(filled, *start_.member));
             for (const pki::NamedClient& client : clients_)
                 QUORATE_TRY(pki::note_client(filled.pki(), client));
             return {};

@@ -24,6 +24,8 @@ struct ServerStart {
     // Called for a new cluster before its directory is in place, to give it data.
     machine::FileChange stage_data = {};
     std::optional<ReplicaAddress> member = {};  // if the unit of its owner configures etcd
+    // Called with the members of an adopted cluster before it is asked to list this one. Blocks.
+    std::function<Result<void>(const std::vector<ReplicaAddress>&)> check_members = {};
 };
 
 enum class StartOutcome { was_a_server, founded, joined };

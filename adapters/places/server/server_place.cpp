@@ -47,16 +47,11 @@ agent::Network network_of(const LocalServer& server) {
 }
 
 // Its agent asks to join only after this, so the others know its URLs by then.
-Result<void> publish_new_member(const machine::Layout& layout, const LocalServer& server,
-                                const agent::OwnersEtcd& etcd) {
-    const ReplicaAddress own = QUORATE_TRY(etcd.address());
-    if (own.name != server.options.name)
-        return refused("has renamed the member " + server.options.name + "; undo that",
-                       etcd.start().unit);
+Result<void> publish_new_member(const machine::Layout& layout, Ordinal self,
+                                const ReplicaAddress& own) {
     return change_shared_files(layout, [&](const machine::Layout& changed) -> Result<void> {
         const auto members = QUORATE_TRY(agent::read_adopted_members(changed));
-        return agent::write_adopted_members(
-            changed, consensus::with_member(members, server.self.replica, own));
+        return agent::write_adopted_members(changed, consensus::with_member(members, self, own));
     });
 }
 
@@ -77,11 +72,15 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     if (!config.adopted || network.members.empty())
         return refused("lacks files of the adoption; restart the unit of etcd", layout.cluster());
     network.members.resize(limits::replicas_max);
-    if (network.members.at(config.self.value).name != server.options.name) {
-        QUORATE_TRY(publish_new_member(layout, server, *config.adopted));
-        network.members = consensus::with_member(network.members, config.self,
-                                                 QUORATE_TRY(config.adopted->address()));
+    if (const auto own = QUORATE_TRY(agent::read_unpublished_member(layout))) {
+        QUORATE_TRY(publish_new_member(layout, config.self, *own));
+        QUORATE_TRY(agent::write_unpublished_member(layout, std::nullopt));
+        network.members = consensus::with_member(network.members, config.self, *own);
     }
+    if (network.members.at(config.self.value).name != server.options.name)
+        return refused(
+            "the cluster has no URLs of this member; run quorate adopt undo, and add it again",
+            layout.cluster());
     for (std::size_t i = 0; i < network.members.size(); ++i)
         if (network.members[i].name.empty())
             network.members[i] = vacant_address(i, network.members[config.self.value]);

@@ -353,12 +353,15 @@ class MemberHandover {
     Exit finish() {
         const std::string name = options_.name.empty() ? "this member" : options_.name;
         if (facts_.goal == Manager::quorate) return report_adoption(name);
+        const bool was_removed = servers::is_marked_as_removed(layout_);
         if (auto released = release(); !released)
             return fail(Exit::failed, text_of(released.error()) + "; " + unit_.name() +
                                           " runs without Quorate. Repeat quorate adopt undo");
         const std::string outcome =
             unit_.name() + " starts " + name + " without Quorate again" +
-            (!facts_.has_data
+            (was_removed ? "; that member was removed, so it is stopped. Disable the unit, or move "
+                           "its data away and run quorate adopt add"
+             : !facts_.has_data
                  ? "; its data is lost, or is not what this member last ran with, so it "
                    "is stopped. If you have restored all members yourself, start it. If "
                    "the others serve, remove the member with etcdctl, and add it again"

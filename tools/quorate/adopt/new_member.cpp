@@ -2,8 +2,11 @@
 
 #include <iostream>
 
+#include "adapters/base/password_file.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/etcd/client.hpp"
+#include "adapters/etcd/errors.hpp"
+#include "adapters/etcd/url.hpp"
 #include "adapters/etcd/user_admin.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
@@ -15,7 +18,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span description_pause = milliseconds(50);
-constexpr Span authentication_deadline = seconds(5);
+constexpr Span member_deadline = seconds(10);
 
 machine::Layout description_directory() {
     return machine::Layout(std::filesystem::path(service_config_dir) / "unit");
@@ -60,6 +63,73 @@ Result<void> check_has_no_data(const agent::OwnersEtcd& etcd) {
     return check_wal_directory(etcd);
 }
 
+Result<void> check_peer_host(const ReplicaAddress& member) {
+    const std::string host = QUORATE_TRY(etcd::parse_url(member.peer_url)).host;
+    if (host != "localhost" && host != "::1" && !host.starts_with("127.") && servers::resolve(host))
+        return {};
+    return refused(
+        "is no address at which other machines find this one; correct "
+        "initial-advertise-peer-urls",
+        member.peer_url);
+}
+
+// With other certificates or another password, the member would be listed and never serve.
+Result<void> check_members_accept(const agent::EtcdKeys& keys,
+                                  const std::vector<ReplicaAddress>& members) {
+    std::string trouble =
+        "no member answers; if they serve, correct the certificates of this unit, "
+        "or --cacert, --cert and --key";
+    for (const ReplicaAddress& member : members) {
+        const auto client = etcd::Client::create(
+            {member.client_url, member.peer_url, "", keys.login}, keys.client, keys.peer);
+        if (!client)
+            return refused(
+                "has TLS on other ports than this unit; give this one TLS on the same ports",
+                "member " + member.name);
+        const MemberStatus status = (*client)->status(member_deadline);
+        if (!status.serves && !status.refuses_agents) continue;
+        // Only the role root may read the users.
+        const auto users = (*client)->auth_status({}, member_deadline);
+        const auto* refusal = std::get_if<Refused>(&users);
+        if (status.refuses_agents || (refusal != nullptr && etcd::is_about_users(*refusal)))
+            return refused(
+                "refuses the agents; give --user and --password-file of a user with the role root",
+                "member " + member.name);
+        if (std::holds_alternative<ContentHash>((*client)->peer_hash({}, {}, member_deadline)))
+            return {};
+        trouble = "the peer port of member " + member.name +
+                  " does not accept this unit; correct its peer certificates, or open that port";
+    }
+    return refused(trouble, "the cluster");
+}
+
+// A command that is repeated must mean what the first one has made of this machine.
+Result<void> check_is_repeated(const machine::Layout& layout, const agent::OwnersAccess& access,
+                               const ServerArguments& server) {
+    const std::string own = cluster_name(layout);
+    if (!server.token.empty()) {
+        const servers::Token token =
+            QUORATE_TRY(servers::parse_token(server.token, "--join-token"));
+        if (!token.cluster.empty() && token.cluster != own)
+            return refused("is a server of cluster " + own + ", and the token is of " +
+                               token.cluster +
+                               "; run quorate adopt undo, stop the unit, and move its data away",
+                           "this machine");
+    }
+    const auto noted = QUORATE_TRY(agent::read_owners_etcd(layout));
+    if (!noted) return {};
+    agent::OwnersAccess used = noted->start().access;
+    const auto password =
+        access.user.empty() ? Result<std::string>() : read_password(access.password_file);
+    if (noted->keys().login && password == noted->keys().login->password)
+        used.password_file = access.password_file;
+    if (access_words(used) == access_words(access)) return {};
+    return refused(
+        "is a server already, with other certificates or another user or password; "
+        "docs/servers/adopt.md says how to change them",
+        "this machine");
+}
+
 Result<void> check_machine(const EtcdUnit& unit, const agent::OwnersAccess& access,
                            const machine::Layout& layout, bool founds) {
     if (QUORATE_TRY(unit.state()).running == Manager::owner)
@@ -84,6 +154,8 @@ Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
     QUORATE_TRY(etcd.check_options());
     QUORATE_TRY(check_has_no_data(etcd));
     server.new_member = QUORATE_TRY(etcd.address());
+    QUORATE_TRY(check_peer_host(*server.new_member));
+    server.check_members = std::bind_front(check_members_accept, etcd.keys());
     std::vector<std::string> doors = std::move(server.options.doors);
     server.options = QUORATE_TRY(servers::adopters_options({*server.new_member}, Ordinal{0}, 0));
     server.options.doors = std::move(doors);
@@ -112,7 +184,7 @@ Result<void> require_root_password(const machine::Layout& layout) {
     const agent::EtcdKeys& keys = owners->keys();
     const auto client = QUORATE_TRY(etcd::Client::create(
         {.client_url = owners->client_url(), .peer_url = "", .login = keys.login}, keys.client));
-    const auto answer = client->auth_status({}, authentication_deadline);
+    const auto answer = client->auth_status({}, member_deadline);
     if (const auto* status = std::get_if<etcd::AuthStatus>(&answer); status && status->enabled)
         return {};
     const auto users = QUORATE_TRY(etcd::UserAdmin::at({owners->client_url(), keys.client}));
@@ -146,6 +218,9 @@ Exit add_member(const EtcdUnit& unit, const agent::OwnersAccess& access, ServerA
     const machine::Layout layout = home_at(server.dir);
     if (auto fits = check_machine(unit, access, layout, server.founds); !fits)
         return fail(Exit::refused, fits.error());
+    if (auto same = is_server(layout) ? check_is_repeated(layout, access, server) : Result<void>();
+        !same)
+        return fail(Exit::refused, same.error());
     const std::string drop_in = read_file(unit.drop_in()).value_or(std::nullopt).value_or("");
     if (drop_in.empty() || drop_in.find(describe_option) != std::string::npos) {
         if (const Exit exit = start_new_member(unit, access, server, timeout); exit != Exit::ok)

@@ -44,8 +44,8 @@ std::string service_summary(const agent::ClusterStatus& status) {
     const std::size_t replicas = std::max<std::size_t>(desired_of(status).size(), serving);
     const std::string count = std::to_string(serving) + " of " + std::to_string(replicas) +
                               (serving == 1 ? " serves" : " serve");
-    if (serving_voters == 0) return count;
-    const std::size_t spare = serving_voters - std::min(serving_voters, quorum(voters));
+    if (serving_voters < quorum(voters)) return count;
+    const std::size_t spare = serving_voters - quorum(voters);
     return count + ", " +
            (spare == 0   ? "none"
             : spare == 1 ? "one"

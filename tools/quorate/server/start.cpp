@@ -125,7 +125,8 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
                                      arguments.starts_over,
                                      patience,
                                      std::bind_front(stage_first_data, std::cref(arguments)),
-                                     arguments.new_member};
+                                     arguments.new_member,
+                                     arguments.check_members};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
     if (outcome == StartOutcome::founded && !arguments.datastore.empty()) {
         const std::string database = QUORATE_TRY(kine_database(arguments.datastore));
@@ -293,15 +294,20 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
     const std::string door = as_word(servers::url_of(
         servers::own_address(server), servers::Ports(server.options.port_base).door));
     if (server.options.is_adopted) {
+        const auto accepted = servers::accepted_proposal(layout);
+        if (accepted && is_adopting(accepted->state.record)) {
+            std::cout
+                << "To adopt another member, add this to quorate adopt apply on its machine before "
+                << utc_text(token.ends) << ":\n  --join-token " << token.text << std::endl;
+            return {};
+        }
         const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout));
         std::vector<std::string> words;
         if (etcd) words = access_words(etcd->start().access);
-        std::cout
-            << "To adopt another member, add this to quorate adopt apply on its machine before "
-            << utc_text(token.ends) << ":\n  --join-token " << token.text
-            << "\nTo add a new member, give its machine a unit for etcd, and run:\n"
-            << "  sudo quorate adopt add --unit " << (etcd ? etcd->start().unit : "UNIT")
-            << " --server " << door << " --join-token " << token.text;
+        std::cout << "To add a new member, give its machine a unit for etcd, and run before "
+                  << utc_text(token.ends) << ":\n  sudo quorate adopt add --unit "
+                  << (etcd ? etcd->start().unit : "UNIT") << " --server " << door
+                  << " --join-token " << token.text;
         // The copy of the password is on this machine only.
         if (etcd && etcd->keys().login) words.back() = "FILE";
         for (const std::string& word : words)

@@ -28,7 +28,9 @@ struct ServerArguments {
     MomentArguments moment;
     std::string timeout = "5m";
     std::string hosts_file;
-    std::optional<ReplicaAddress> new_member;  // only for `quorate adopt add`
+    // Only for `quorate adopt add`, as in ServerStart.
+    std::optional<ReplicaAddress> new_member;
+    decltype(servers::ServerStart::check_members) check_members;
     // Only for `quorate adopt run`.
     std::optional<agent::OwnersEtcd> adopted;
     std::vector<std::string> own_words;  // its command line, to run again

@@ -157,9 +157,10 @@ Exit hand_over_verb(const AdoptArguments& arguments, Manager goal) {
 Exit add_member_verb(const AdoptArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.timeout);
     if (!timeout) return Exit::usage;
-    if (arguments.unit.empty() || (!arguments.founds && arguments.doors.empty()))
+    if (arguments.unit.empty()) return fail(Exit::usage, "adopt add: needs --unit, such as etcd");
+    if (!arguments.founds && arguments.doors.empty())
         return fail(Exit::usage,
-                    "adopt add: needs --unit, and --cluster-init or --server; quorate token create "
+                    "adopt add: needs --cluster-init or --server; quorate token create "
                     "prints the command for an existing cluster");
     const auto unit = unit_of(arguments, "add");
     if (!unit) return unit.error();
