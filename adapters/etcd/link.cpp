@@ -204,7 +204,7 @@ Answer<std::string> Link::send_login(gpr_timespec until) {
 Answer<std::string> Link::log_in(gpr_timespec until) {
     const std::chrono::milliseconds left(
         gpr_time_to_millis(gpr_time_sub(until, gpr_now(until.clock_type))));
-    const std::unique_lock lock(logins_.mutex, std::chrono::system_clock::now() + left);
+    const std::unique_lock lock(logins_.mutex, left);
     if (!lock) return Unknown{login_is_pending};
     const auto keep = [&](Answer<std::string> answer) {
         logins_.kept_until = from_now(login_pause, gpr_now(GPR_CLOCK_MONOTONIC));
