@@ -136,6 +136,8 @@ void note_outcome(State& state, const Command& command, bool done) {
     if (std::holds_alternative<ListMembers>(command.body)) {
         facts.list_at = state.now;
         facts.list_refused_at = done ? Instant{} : state.now;
+        // Otherwise the former list would count as one of this moment (S12).
+        if (!done) facts.list_current = false;
     }
     if (std::holds_alternative<ExamineDisk>(command.body)) {
         facts.examined_at = state.now;

@@ -93,10 +93,11 @@ bool wants_hashes(const State& state) {
 }
 
 // Members can commit while no agent sees one of them serve. A log that was read before that would
-// count as one that went back (X35), and keep the other members from starting.
+// count as one that went back (X35), and keep the other members from starting. An etcd that starts
+// slowly may have written no log at all.
 bool log_may_have_grown(const Facts& facts) {
     const LogIndex read = facts.disk->last.index;
-    return facts.commit_seen.index > read ||
+    return read == LogIndex{} || facts.commit_seen.index > read ||
            std::ranges::any_of(facts.peers, [&](const auto& peer) {
                const auto& reach = peer.second.report.reach;
                return reach && reach->commit > read;

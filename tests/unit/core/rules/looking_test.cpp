@@ -110,6 +110,14 @@ TEST(Look, E03AgainWhenMembersHaveCommittedMoreThanWasRead) {
     state.facts.examined_at = state.now;
     EXPECT_EQ(Wanted{}, looks(state));
 }
+TEST(Look, E03AgainWhenEtcdHadWrittenNoLogYet) {
+    State state = content_with_what_it_knows();
+    state.cluster.phase = ClusterPhase::parked;
+    state.facts.disk = test::disk();
+    state.facts.disk->last = {};
+    state.facts.commit_seen = {};
+    EXPECT_EQ(Wanted{E03}, looks(state));
+}
 TEST(Look, E03WhetherAParkedVolumeIsStillInUse) {
     State state = content_with_what_it_knows();
     state.replica.phase = ReplicaPhase::parked;
