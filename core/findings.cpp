@@ -123,19 +123,23 @@ Finding weighed(Finding offer, const VoterVolumes& volumes) {
                   offer.since,
                   "no serving member can be reached",
                   "keeps all data and waits for a quorum"};
+    // This comes first: a volume that looks intact may still be one on which etcd does not stay up.
+    const auto is_desired = [&](Ordinal replica) { return replica.value < volumes.desired; };
+    const bool may_suffice = std::ranges::count_if(volumes.intact, is_desired) >= volumes.needed;
+    std::erase_if(left, is_desired);
+    if (!left.empty()) {
+        found.topic = Topic::quorum;
+        found.what += (may_suffice ? "; a quorum may need " : "; a quorum needs ") + named(left) +
+                      ", but the cluster was scaled down";
+        found.next_step = {
+            "scale up, and wait until the cluster is steady before scaling down again",
+            scale_to(std::max_element(left.begin(), left.end())->value + 1)};
+        return found;
+    }
     if (volumes.intact.size() >= volumes.needed) {
         found.what += ", but enough data for a quorum is intact on " + named(volumes.intact);
         found.next_step = {"check that etcd stays up and that the replicas can reach each other",
                            log_of(volumes.intact.front())};
-        return found;
-    }
-    std::erase_if(left, [&](Ordinal replica) { return replica.value < volumes.desired; });
-    if (!left.empty()) {
-        found.topic = Topic::quorum;
-        found.what += "; a quorum needs " + named(left) + ", but the cluster was scaled down";
-        found.next_step = {
-            "scale up, and wait until the cluster is steady before scaling down again",
-            scale_to(std::max_element(left.begin(), left.end())->value + 1)};
         return found;
     }
     found.what += ", and there is no report from " + named(volumes.silent);

@@ -162,9 +162,12 @@ bool volume_saw_it_form(const Facts& facts) {
            facts.reach->commit.value > facts.record->founders.size();
 }
 
-// Only the first epoch is founded on empty volumes. Later ones begin with restored or rebuilt data.
+// Later epochs begin with restored or rebuilt data. In the first there is none until etcd writes
+// it.
 bool founding_data_may_be_damaged(const Facts& facts) {
-    return facts.record->epoch > Epoch{1} && facts.repeated_exit.times >= exits_of_damage;
+    const bool has_log = facts.reach && facts.reach->last != LogPosition{};
+    return (facts.record->epoch > Epoch{1} || has_log) &&
+           facts.repeated_exit.times >= exits_of_damage;
 }
 
 // From this instant on, the newest probe of each peer began after the admission was read, even if

@@ -169,6 +169,8 @@ void Oracles::rebuilt(std::uint8_t o) {
     const bool taken_back = record && known && !record->rebuild && record->epoch == known->epoch &&
                             record->revision >= known->revision;
     if (!taken_back) {
+        if (known && !unrecorded_rebuild_)
+            unrecorded_rebuild_ = {o, known->epoch, known->revision, last_voters_};
         last_voters_ = {o};
         return;
     }
@@ -187,21 +189,32 @@ void Oracles::installing(std::uint8_t o, OperationId restore, const EtcdData& da
 
 // Without a host, the later record may have been with agents that were out of reach when a volume
 // started. If it prevails, the loss is known after all.
-void Oracles::note_revealed_losses(const ClusterRecord& record) {
-    for (std::uint8_t o = 0; o < Network::size; ++o) {
-        const auto& identity = world_.volumes[o].identity;
-        const ReplicaEntry* entry = record.replicas.find(Ordinal{o});
-        if (started_unaware_[o] && identity && entry != nullptr &&
-            identity->nonce != entry->nonce && identity->nonce != entry->nonce_next)
-            losing(o);
-    }
+bool Oracles::record_reveals_loss(std::uint8_t o) const {
+    const auto& identity = world_.volumes[o].identity;
+    const auto& record = world_.store.record;
+    const ReplicaEntry* entry = record ? record->replicas.find(Ordinal{o}) : nullptr;
+    return !world_.has_host() && identity && entry != nullptr && identity->nonce != entry->nonce &&
+           identity->nonce != entry->nonce_next;
+}
+
+// The order may also be taken back after the volume was rebuilt, before the new epoch is recorded.
+void Oracles::note_end_of_rebuild(const ClusterRecord& record) {
+    if (!unrecorded_rebuild_ || (record.rebuild && record.epoch == unrecorded_rebuild_->from))
+        return;
+    const UnrecordedRebuild rebuild = *std::exchange(unrecorded_rebuild_, std::nullopt);
+    if (record.epoch != rebuild.from || record.revision <= rebuild.ordered) return;
+    last_voters_ = rebuild.former_voters;
+    rebuilt_in_vain_at_ = world_.kernel.now;
+    losing(rebuild.survivor);
 }
 
 // With the epoch of a restore in the record, the restored cluster is the last one.
 void Oracles::recorded(const ClusterRecord& record) {
     identities_.recorded(record);
     operations_.recorded(record);
-    if (!world_.has_host()) note_revealed_losses(record);
+    note_end_of_rebuild(record);
+    for (std::uint8_t o = 0; o < Network::size; ++o)
+        if (started_unaware_[o] && record_reveals_loss(o)) losing(o);
     if (!record.operation || record.operation->stage != OperationStage::done) return;
     const auto installed = installed_.find(record.operation->id.value);
     if (installed == installed_.end()) return;
@@ -335,12 +348,18 @@ bool Oracles::quorum_lacks_a_commit() const {
 
 bool Oracles::recoverable() const {
     if (!last_voters_.empty() && (!content_decidable() || quorum_lacks_a_commit())) return false;
+    // A volume that went back unnoticed may be found out at a later start, by an agent that is
+    // back.
+    const auto is_lost = [&](std::uint8_t o) {
+        return lost_[o] || (started_unaware_[o] &&
+                            world_.agents[o]->state().replica.phase == ReplicaPhase::parked);
+    };
     std::size_t honest = 0;
     for (const std::uint8_t voter : last_voters_) {
-        if (lost_[voter] || !in_reach(voter) || !could_be_elected(voter)) continue;
+        if (is_lost(voter) || !in_reach(voter) || !could_be_elected(voter)) continue;
         std::size_t with_it = 0;
         for (const std::uint8_t other : last_voters_)
-            if (!lost_[other] && in_reach(other) && agree(voter, other)) ++with_it;
+            if (!is_lost(other) && in_reach(other) && agree(voter, other)) ++with_it;
         honest = std::max(honest, with_it);
     }
     return !last_voters_.empty() && honest >= quorum(last_voters_.size());

@@ -374,7 +374,8 @@ void Oracles::audit() {
         if (!lost_[view.ordinal] || view.learner || !world_.cluster.serves(view.ordinal)) continue;
         const EtcdData& data = *world_.cluster.data(view.ordinal);
         const bool has_all = data.term == theirs.term && data.commit >= theirs.commit;
-        if (data.id == view.id && has_all && data.damage == Damage::none)
+        if (data.id == view.id && has_all && data.damage == Damage::none &&
+            !record_reveals_loss(view.ordinal))
             lost_[view.ordinal] = false;
     }
 }

@@ -160,7 +160,8 @@ class Oracles : private PartOfWorld {
     bool remembers(std::uint8_t peer, std::uint8_t o, MemberId id, LogPosition last) const;
     bool some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last) const;
     bool can_write_back(std::uint8_t o) const;  // its agent, a record that went back
-    void note_revealed_losses(const ClusterRecord& record);
+    bool record_reveals_loss(std::uint8_t o) const;
+    void note_end_of_rebuild(const ClusterRecord& record);
     void note_loss_witness(std::uint8_t o);
     bool knows_another_cluster(std::uint8_t o, const Lineage& than) const;
     bool founded(ClusterId cluster) const;
@@ -218,6 +219,13 @@ class Oracles : private PartOfWorld {
     Revision highest_;                        // that was ever acknowledged
     Desired desired_seen_;
     Instant scaled_at_;
+    struct UnrecordedRebuild {
+        std::uint8_t survivor = 0;
+        Epoch from;
+        RecordRevision ordered;
+        std::vector<std::uint8_t> former_voters;
+    };
+    std::optional<UnrecordedRebuild> unrecorded_rebuild_;
     Instant rebuilt_in_vain_at_;
     Instant restored_at_;
     Instant voters_asked_at_;

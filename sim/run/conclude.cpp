@@ -279,6 +279,9 @@ Conclusion conclude(World& world, Operator person) {
     if (world.oracles.rebuilt_in_vain_at() >= quiet || world.oracles.restored_at() >= quiet ||
         (asked != Instant{} && asked < quiet + unknowable))
         recoverable = world.oracles.recoverable();
+    // On servers, the agent that can reveal a rollback may have been away until the faults ended.
+    if (!world.has_host() && world.oracles.went_back_unaware())
+        recoverable = recoverable && world.oracles.recoverable();
     const auto after = [&] { return world.kernel.now - quiet; };
     if (settled) return {Ending::converged, "", after()};
     // Until all members are adopted, their owner repairs them.
