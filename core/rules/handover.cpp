@@ -32,11 +32,21 @@ bool handover_has_failed(const HandoverFacts& facts) { return facts.has_failed; 
 bool started_member_is_claimed(const HandoverFacts& facts) {
     return goal_is_started(facts) && facts.is_claimed;
 }
+// Clients would wait so long that their leases could end. An agent stops its own etcd in this way.
+bool former_etcd_holds_clients_up(const HandoverFacts& facts) {
+    return facts.has_restarted && facts.running == Manager::owner && adopts(facts) &&
+           facts.only_member_lingers;
+}
 bool snapshot_is_missing(const HandoverFacts& facts) {
     return adopts(facts) && facts.needs_snapshot;
 }
 bool restart_could_cost_the_quorum(const HandoverFacts& facts) {
     return !goal_is_started(facts) && facts.own_serves && !facts.others_serve && !facts.is_forced;
+}
+// After an interrupted undo. That agent records the adoption as soon as it is claimed, and by then
+// the unit must no longer start etcd without it.
+bool agent_runs_in_the_owners_unit(const HandoverFacts& facts) {
+    return adopts(facts) && facts.running == Manager::quorate && facts.configured != facts.goal;
 }
 bool handover_is_unclaimed(const HandoverFacts& facts) { return !facts.is_claimed; }
 bool record_needs_this_agent(const HandoverFacts& facts) {
@@ -63,9 +73,11 @@ constexpr HandoverRow handover_rows[] = {
     {owner_has_it_back,             {HandoverStep::finish,        "the unit starts etcd itself again"}},
     {claimed_adoption_has_failed,   {HandoverStep::go_back,       "the member was not adopted; gives it back to its unit"}},
     {handover_has_failed,           {HandoverStep::give_up,       "the member could not change hands"}},
+    {former_etcd_holds_clients_up,  {HandoverStep::end_former_etcd, "the former etcd only waits for watches; ends it"}},
     {started_member_is_claimed,     {HandoverStep::wait,          "waits for the member to serve"}},
     {snapshot_is_missing,           {HandoverStep::take_snapshot, "takes a snapshot, and compares it with the member"}},
     {restart_could_cost_the_quorum, {HandoverStep::wait,          "waits for all other members to serve"}},
+    {agent_runs_in_the_owners_unit, {HandoverStep::configure,     "changes what the unit starts"}},
     {handover_is_unclaimed,         {HandoverStep::claim,         "writes to the record that this member changes hands"}},
     {record_needs_this_agent,       {HandoverStep::wait,          "waits for another agent to take over the record"}},
     {own_member_leads,              {HandoverStep::move_leader,   "moves leadership to another member"}},

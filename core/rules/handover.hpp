@@ -27,6 +27,9 @@ struct HandoverFacts {
     bool own_serves = false;
     bool own_leads = false;  // and there is another voter
     bool others_serve = false;
+    // The only member's former etcd was asked to stop a second ago. It takes no new request, and
+    // waits for watches that never end (docs/etcd-facts.md#stop).
+    bool only_member_lingers = false;
     bool has_failed = false;  // the time is over, or etcd will not serve without a person
     bool is_forced = false;   // a person accepts an outage, and a record that is not written
 };
@@ -39,6 +42,7 @@ enum class HandoverStep : std::uint8_t {
     configure,
     restart,
     stop,
+    end_former_etcd,
     finish,
     go_back,  // the owner's manager becomes the goal
     give_up,  // this run ends, and leaves the member as it is

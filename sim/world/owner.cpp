@@ -189,6 +189,7 @@ void Owner::carry_out(std::uint8_t o, Command& command) {
     switch (command.next) {
         case HandoverStep::wait:
         case HandoverStep::take_snapshot:
+        case HandoverStep::end_former_etcd:  // a simulated etcd has no watches to wait for
             return;
         case HandoverStep::claim:
             return ask(o, claim_for(facts.goal));

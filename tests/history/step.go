@@ -118,8 +118,8 @@ func (r *Round) commandsOf(action string, random *rand.Rand) []Command {
 	case "rotate":
 		return []Command{{"certificates", "rotate"}}
 	case "rotate-ca":
-		return []Command{{"certificates", "rotate", "--authority"},
-			{"certificates", "rotate", "--authority", "--finish"}}
+		return []Command{{"certificates", "rotate", "--ca"},
+			{"certificates", "rotate", "--ca", "--finish"}}
 	case "snapshot":
 		return []Command{{"snapshot", "create", r.cluster.secondStore}}
 	case "restore":

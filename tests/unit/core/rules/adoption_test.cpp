@@ -132,14 +132,14 @@ TEST(Adoption, EachReasonAgainstItRefusesIt) {
 template <class Claim>
 void whenever_the_step_is(HandoverStep step, Claim holds) {
     std::size_t cases = 0;
-    for (unsigned bits = 0; bits < 3U << 13; ++bits) {
+    for (unsigned bits = 0; bits < 3U << 14; ++bits) {
         const auto bit = [bits](unsigned number) { return (bits >> number & 1) != 0; };
         const auto manager = [&](unsigned n) { return bit(n) ? Manager::quorate : Manager::owner; };
-        const HandoverFacts facts{manager(0), manager(1), static_cast<Manager>(bits >> 13),
+        const HandoverFacts facts{manager(0), manager(1), static_cast<Manager>(bits >> 14),
                                   bit(2),     bit(3),     bit(4),
                                   bit(5),     bit(6),     bit(7),
                                   bit(8),     bit(9),     bit(10),
-                                  bit(11),    bit(12)};
+                                  bit(11),    bit(12),    bit(13)};
         if (next_handover_step(facts).step != step) continue;
         ++cases;
         ASSERT_TRUE(holds(facts)) << bits;
@@ -150,6 +150,12 @@ void whenever_the_step_is(HandoverStep step, Claim holds) {
 TEST(Handover, RestartsAServingMemberOnlyIfTheOthersServeOrAPersonInsists) {
     whenever_the_step_is(HandoverStep::restart, [](const HandoverFacts& facts) {
         return facts.is_claimed && (!facts.own_serves || facts.others_serve || facts.is_forced);
+    });
+}
+
+TEST(Handover, EndsNoEtcdButTheOwnersOnlyOneThatWasAskedToStop) {
+    whenever_the_step_is(HandoverStep::end_former_etcd, [](const HandoverFacts& facts) {
+        return facts.has_restarted && facts.only_member_lingers && facts.running == Manager::owner;
     });
 }
 
@@ -168,6 +174,13 @@ TEST(Handover, GivesNoUnitAMemberToStartWithoutItsData) {
 TEST(Handover, ClaimsNoFirstMemberBeforeASnapshotIsProven) {
     whenever_the_step_is(HandoverStep::claim, [](const HandoverFacts& facts) {
         return facts.goal == Manager::owner || !facts.needs_snapshot;
+    });
+}
+
+TEST(Handover, LetsNoRunningAgentRecordAnAdoptionThatTheUnitWouldNotKeep) {
+    whenever_the_step_is(HandoverStep::claim, [](const HandoverFacts& facts) {
+        return facts.goal == Manager::owner || facts.running != Manager::quorate ||
+               facts.configured == Manager::quorate;
     });
 }
 
