@@ -21,7 +21,7 @@ constexpr Span backup_crash_window = seconds(3);
 std::string where_and_what(const Failure& failure) { return failure.where + ": " + failure.what; }
 
 std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSettings& settings) {
-    std::vector<std::string> words{"snapshot", "follow", settings.store, "--report", spec.report};
+    std::vector<std::string> words{"backup", "follow", settings.store, "--report", spec.report};
     words.insert(words.end(), spec.program.arguments.begin(), spec.program.arguments.end());
     const auto add = [&words](const char* option, const std::string& value) {
         if (!value.empty()) words.insert(words.end(), {option, value});

@@ -1,5 +1,5 @@
 // The backup as one agent sees it. Every agent reads the backup's settings again each second. The
-// agent that the core chooses (core/lifecycles/backup.cpp) runs `quorate snapshot follow` with
+// agent that the core chooses (core/lifecycles/backup.cpp) runs `quorate backup follow` with
 // them, starts it again when they change, and judges its reports (core/rules/backup/health.hpp).
 #pragma once
 

@@ -41,9 +41,9 @@ std::vector<FileStamp> stamps_now(const CertificatesSpec& spec) {
     return stamps_of(files);
 }
 
-StepAction rotate_ca() { return verb_action({"certificates", "rotate", "--authority"}); }
+StepAction rotate_ca() { return verb_action({"certificates", "rotate", "--ca"}); }
 StepAction finish_ca_rotation() {
-    return verb_action({"certificates", "rotate", "--authority", "--finish"});
+    return verb_action({"certificates", "rotate", "--ca", "--finish"});
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ Result<etcd::Tls> tls_for(const EtcdAccess& access, const fs::path& scratch) {
     const fs::path keys = access.keys;
     if (keys.empty())
         return refused("is needed for https: a folder with ca.crt, client.crt and client.key",
-                       "--keys");
+                       "--cert-dir");
     if (!access.user.empty() && !present(keys / "client.crt") && !present(keys / "ca.key"))
         return etcd::Tls{keys / "ca.crt", {}, {}};
     const fs::path own = QUORATE_TRY(keys_of_client(keys, scratch));
@@ -101,7 +101,7 @@ Result<ServingMember> member_at(const std::string& url, const std::optional<etcd
     if (!status.answers)
         return unavailable(
             std::string("does not answer; check the address, and whether etcd expects ") +
-                (tls ? "these certificates" : "https:// and --keys"),
+                (tls ? "these certificates" : "https:// and --cert-dir"),
             url);
     return ServingMember{
         {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},

@@ -11,6 +11,7 @@
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/base/transfer.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -198,8 +199,14 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
         manifest.proof = proof;
     }
 
-    const auto stored = put_packed(store, data_object(manifest), protection.recipients,
-                                   [&](const store::Sink& to) { return read_cleaned(db, to); });
+    const Give give = [&](const store::Sink& to) {
+        Transfer transfer("storing the snapshot");
+        return read_cleaned(db, [&](std::string_view bytes) {
+            transfer.add(bytes.size(), manifest.db_size);
+            return to(bytes);
+        });
+    };
+    const auto stored = put_packed(store, data_object(manifest), protection.recipients, give);
     if (!stored) return tl::unexpected(stored.error());
     manifest.size = stored->size;
     manifest.sha256 = stored->sha256;
@@ -322,8 +329,11 @@ Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot,
     auto file = QUORATE_TRY(FileWriter::create(to, to.string() + ".part"));
     const Packed packed{data_object(snapshot), snapshot.encrypted, snapshot.sha256,
                         snapshot.db_size + etcd::snapshot_trailer_size, snapshot.size};
-    auto read = read_packed(store, packed, private_key,
-                            [&](std::string_view bytes) { return file->write(bytes); });
+    Transfer transfer("fetching the snapshot");
+    auto read = read_packed(store, packed, private_key, [&](std::string_view bytes) {
+        transfer.add(bytes.size(), packed.unpacked_max);
+        return file->write(bytes);
+    });
     if (!read) return read;
     return file->finish_unsynced();
 }

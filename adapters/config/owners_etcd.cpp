@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "adapters/base/password_file.hpp"
+#include "adapters/base/system_ca.hpp"
 #include "adapters/config/yaml_reader.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/json/text.hpp"
@@ -23,9 +24,6 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnersStart, unit, command, environment, dire
 namespace {
 
 constexpr std::string_view variable_prefix = "ETCD_";
-// Go trusts the system's CAs where etcd is given none. Debian has them in the first file.
-constexpr const char* system_ca_files[] = {"/etc/ssl/certs/ca-certificates.crt",
-                                           "/etc/pki/tls/certs/ca-bundle.crt"};
 // They say how a member finds a new cluster, and etcd refuses them beside --initial-cluster.
 constexpr std::string_view discovery_prefix = "discovery";
 // systemd.exec(5): they concern the process that systemd has started, which is not etcd any more.
@@ -144,10 +142,8 @@ std::string with_standard_error(const std::string& outputs) {
 }
 
 std::filesystem::path or_system_cas(const std::filesystem::path& named) {
-    if (!named.empty()) return named;
-    const auto* found =
-        std::ranges::find_if(system_ca_files, [](auto one) { return present(one); });
-    return found == std::end(system_ca_files) ? system_ca_files[0] : *found;
+    // Go trusts the system's CAs where etcd is given none.
+    return named.empty() ? system_ca_file() : named;
 }
 
 std::filesystem::path unpublished_member_file(const machine::Layout& layout) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/base/transfer.hpp"
 #include "adapters/etcd/auth_status.hpp"
 #include "adapters/etcd/methods.hpp"
 #include "adapters/etcd/peer_http.hpp"
@@ -602,9 +603,12 @@ Answer<bool> Client::compare_and_put(const std::vector<StoredKey>& keys, Span de
 Answer<Bytes> Client::snapshot(const std::filesystem::path& to, Span deadline) {
     auto file = SnapshotFile::create(to);
     if (!file) return not_done<Bytes>(not_written(file.error()));
+    Transfer transfer("copying etcd's database");
     const auto take = [&](const std::string& message) -> std::optional<NotDone> {
         pb::SnapshotResponse part;
         if (!part.ParseFromString(message)) return Unknown{"a part of the snapshot is damaged"};
+        const std::size_t bytes = part.blob().size();
+        transfer.add(bytes, transfer.done() + bytes + part.remaining_bytes());
         const auto written = (*file)->append(part.blob());
         return written ? std::nullopt : std::optional(not_written(written.error()));
     };

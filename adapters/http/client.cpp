@@ -6,6 +6,8 @@
 #include <memory>
 #include <utility>
 
+#include "adapters/base/system_ca.hpp"
+
 namespace quorate::http {
 namespace {
 
@@ -146,6 +148,7 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     if (!request.socket.empty())
         curl_easy_setopt(raw, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
     if (!request.connect_to.empty()) curl_easy_setopt(raw, CURLOPT_CONNECT_TO, route.get());
+    curl_easy_setopt(raw, CURLOPT_CAINFO, system_ca_file());
     if (request.tls) identify(raw, *request.tls);
     if (request.secure && !leave_tls_to(raw, request.secure))
         return refused("needs libcurl built with OpenSSL", request.url);

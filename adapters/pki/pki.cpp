@@ -98,7 +98,7 @@ Result<Signer> signer_in(const fs::path& dir, Instant now) {
     if (end_of(identity.certificate.get()) <= now)
         return refused(
             "the certificate authority has expired; replace it: quorate certificates rotate "
-            "--authority --finish (in Kubernetes, put kubectl in front)",
+            "--ca --finish (in Kubernetes, put kubectl in front)",
             crt_of(dir, "ca"));
     auto ca = QUORATE_TRY(read_ca(dir));
     Signer signer;

@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <regex>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/own_program.hpp"
 #include "adapters/sql/connection.hpp"
 
 namespace quorate::sql {
@@ -107,6 +109,9 @@ class MariaDb final : public Connection {
         mysql_options(connection, MYSQL_OPT_READ_TIMEOUT, &answer_s);
         mysql_options(connection, MYSQL_OPT_WRITE_TIMEOUT, &answer_s);
         mysql_options(connection, MYSQL_SET_CHARSET_NAME, "binary");
+        // The archive and the RPM package bring what the users of MySQL 8 log in with.
+        if (const auto own = own_directory(); present(own / "caching_sha2_password.so"))
+            mysql_options(connection, MYSQL_PLUGIN_DIR, own.c_str());
         // Else "localhost" is a socket.
         const unsigned tcp = MYSQL_PROTOCOL_TCP;
         if (address.socket.empty()) mysql_options(connection, MYSQL_OPT_PROTOCOL, &tcp);

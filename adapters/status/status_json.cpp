@@ -384,7 +384,7 @@ constexpr std::size_t request_bytes_max = 6 * limits::detail_max + 512;
 // Kubernetes accepts more replicas than Quorate runs.
 constexpr std::uint32_t desired_count_max = 10'000;
 
-bool is_control_character(char byte) { return (byte >= 0 && byte < ' ') || byte == '\x7f'; }
+bool is_control_character(unsigned char byte) { return byte < ' ' || byte == '\x7f'; }
 
 // Reasons quote other programs, so invalid UTF-8 must not throw.
 std::string line_of_json(const nlohmann::json& json) {

@@ -1,4 +1,4 @@
-// The values of one run of the backup program (`quorate snapshot follow`): what it has found out,
+// The values of one run of the backup program (`quorate backup follow`): what it has found out,
 // and the tasks that the rules give to it. Nothing of this survives a kill; the next run learns
 // what it needs from the spool and the store.
 //

@@ -384,7 +384,6 @@ const char* crash_point_name(std::uint32_t number) { return points[number % cras
 const char* crash_command(std::uint32_t number) {
     return commands[number / crash_points % std::size(commands)];
 }
-std::uint32_t crash_commands() { return static_cast<std::uint32_t>(std::size(commands)); }
 
 std::string text_of(const Episode& episode) {
     const FaultKind& kind = kind_of(episode.fault);

@@ -189,7 +189,6 @@ bool needs_a_host(Fault fault);
 inline constexpr std::uint32_t crash_points = 3;
 const char* crash_point_name(std::uint32_t number);
 const char* crash_command(std::uint32_t number);  // empty: the next command
-std::uint32_t crash_commands();
 
 // The release that the number of an episode stands for, and the reverse.
 Version release_of(std::uint32_t number);

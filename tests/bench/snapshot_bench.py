@@ -49,7 +49,7 @@ def put(url, numbers):
 
 def follow(quorate, store, url, changes):
     """Backs the store up while these objects are written again."""
-    follower = subprocess.Popen([quorate, "snapshot", "follow", store, "--endpoint", url], text=True,
+    follower = subprocess.Popen([quorate, "backup", "follow", store, "--endpoint", url], text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
         while "backing up all later changes" not in follower.stdout.readline():

@@ -38,7 +38,7 @@ struct RunningBackup : testing::Test {
         program.reset();
         fs::remove(dir / "report.json");
         std::vector<std::string> words{
-            "/usr/bin/env", variable,     quorate_binary(),         "snapshot", "follow",
+            "/usr/bin/env", variable,     quorate_binary(),         "backup",   "follow",
             place,          "--dir",      cluster->layout().root(), "--report", dir / "report.json",
             "--spool",      dir / "spool"};
         words.insert(words.end(), more.begin(), more.end());

@@ -110,7 +110,7 @@ TEST_F(LongBackup, KeepsEveryWriteThatIsOlderThanFiveSeconds) {
         const std::size_t before = snapshots();
         // It ends with the machine.
         const test::Process follower(
-            {quorate_binary(), "snapshot", "follow", store, "--dir", cluster.layout().root()},
+            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
             dir / "follow.log");
         cluster.await("a snapshot to follow", [&] { return snapshots() > before; });
         Client client(cluster.client(0), "/registry/pods/" + std::to_string(round) + "/");
@@ -143,7 +143,7 @@ TEST_F(LongBackup, MissesNoChangeWhereverItsWritersAreKilled) {
     fs::create_directory(store);
     const auto follow = [&] {
         return test::Process(
-            {quorate_binary(), "snapshot", "follow", store, "--dir", cluster.layout().root()},
+            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
             dir / "follow.log");
     };
     Client client(cluster.client(0), "/registry/pods/");
@@ -375,7 +375,7 @@ TEST_F(SharedStore, KeepsTheSnapshotsOfEachCluster) {
 TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
     Cluster cluster(one());
     const test::Process follower(
-        {quorate_binary(), "snapshot", "follow", store, "--dir", cluster.layout().root()},
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
         dir / "follow.log");
     const auto await_files = [&](std::size_t count) {
         cluster.await("a file for each change", [&] { return names().size() == count; });
@@ -400,7 +400,7 @@ TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
 TEST_F(SharedStore, GetsANewSnapshotWhenTheScheduleSaysAndNotWithEachRestart) {
     Cluster cluster(one());
     const auto follow = [&](const char* schedule) {
-        return test::Process({quorate_binary(), "snapshot", "follow", store, "--dir",
+        return test::Process({quorate_binary(), "backup", "follow", store, "--dir",
                               cluster.layout().root(), "--schedule", schedule},
                              dir / "follow.log");
     };
@@ -426,7 +426,7 @@ TEST_F(SharedStore, GetsANewSnapshotWhenTheScheduleSaysAndNotWithEachRestart) {
 TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
     Cluster cluster(one());
     const test::Process follower(
-        {quorate_binary(), "snapshot", "follow", store, "--dir", cluster.layout().root(), "--drill",
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root(), "--drill",
          "1s", "--etcd", etcd_release()->etcd},
         dir / "follow.log");
     const auto list = [&] {

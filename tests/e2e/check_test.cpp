@@ -49,7 +49,7 @@ TEST(Check, FindsNothingOnThreeHealthyMembers) {
 }
 
 TEST(Check, TakesAPathThatDoesNotExistForBadInput) {
-    for (const char* option : {"--data", "--snapshot"})
+    for (const char* option : {"--data", "--snapshot-file"})
         EXPECT_EQ(run({quorate::test::quorate_binary(), "check", option, "/no/such"}).status, 2);
 }
 
@@ -108,9 +108,9 @@ TEST(Check, NamesHistoryThatIsNotCompactedK3s12898) {
 TEST(Check, NamesACertificateThatEndsVcluster1766) {
     Cluster cluster({1, Wire::tls, {}});
     ASSERT_TRUE(pki::renew(cluster.dir() / "pki", {"peer"}, clock::wall() - hours(24) * 360));
-    EXPECT_TRUE(has(
-        found({"--endpoint", cluster.at(0).endpoint().client_url, "--keys", cluster.dir() / "pki"}),
-        "certificate"));
+    EXPECT_TRUE(has(found({"--endpoint", cluster.at(0).endpoint().client_url, "--cert-dir",
+                           cluster.dir() / "pki"}),
+                    "certificate"));
 }
 
 TEST(Check, NamesADamagedDatabaseEtcd15834) {
@@ -123,7 +123,7 @@ TEST(Check, NamesADamagedDatabaseEtcd15834) {
 TEST(Check, NamesAnEmptySnapshotRancher43539) {
     const TempDir dir;
     std::ofstream(dir / "empty").close();
-    EXPECT_TRUE(has(found({"--snapshot", dir / "empty"}), "snapshot"));
+    EXPECT_TRUE(has(found({"--snapshot-file", dir / "empty"}), "snapshot"));
 }
 
 }  // namespace

@@ -86,8 +86,8 @@ TEST_F(NamedClients, OfTheGatewayLogInWithThePrintedCommands) {
 
 TEST_F(NamedClients, KeepWorkingWhenTheCaIsReplaced) {
     const std::string shop = must({"client", "add", "shop"});
-    must({"certificates", "rotate", "--authority"});
-    must({"certificates", "rotate", "--authority", "--finish"});
+    must({"certificates", "rotate", "--ca"});
+    must({"certificates", "rotate", "--ca", "--finish"});
     EXPECT_EQ(with(shop, "etcdctl put a x").status, 0);
     EXPECT_EQ(text_of(files_of("shop") / "ca.crt"), text_of(cluster.layout().pki() / "ca.crt"));
 }
@@ -256,7 +256,8 @@ TEST_F(EtcdWithPassword, GivesASnapshotOverTlsWithoutAClientCertificate) {
     fs::create_directory(dir / "store");
     fs::create_directory(dir / "keys");
     fs::copy_file(pki / "ca.crt", dir / "keys/ca.crt");
-    const Words login{"--keys", dir / "keys", "--user", "root", "--password-file", password_file};
+    const Words login{"--cert-dir", dir / "keys",      "--user",
+                      "root",       "--password-file", password_file};
     const Ran taken = snapshot(login);
     EXPECT_NE(taken.out.find("1 key"), std::string::npos) << taken.out << taken.err;
     std::ofstream(password_file) << "wrong\n";

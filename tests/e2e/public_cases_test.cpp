@@ -39,7 +39,7 @@ struct PublicCases : testing::Test {
     std::unique_ptr<test::Process> follow(Cluster& cluster) {
         fs::create_directory(store);
         auto follower = std::make_unique<test::Process>(
-            std::vector<std::string>{quorate_binary(), "snapshot", "follow", store, "--dir",
+            std::vector<std::string>{quorate_binary(), "backup", "follow", store, "--dir",
                                      cluster.layout().root()},
             dir / "follow.log");
         cluster.await("the first snapshot", [&] {
@@ -123,7 +123,7 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
     fs::create_directory(dir / "store");
     // Without the directory in its words, it outlives the cluster.
     const test::Process follower({"/usr/bin/env", "-C", cluster.layout().root(), quorate_binary(),
-                                  "snapshot", "follow", dir / "store", "--dir", "."},
+                                  "backup", "follow", dir / "store", "--dir", "."},
                                  dir / "follow.log");
     const auto said = [&](const std::string& line) {
         cluster.await(line,

@@ -218,8 +218,8 @@ TEST_F(LongRollingRestart, GoesOnAfterDownAndUp) {
 
 TEST_F(LongRollingRestart, OfACancelledCaRotationIsContinuedAsStatusSays) {
     form_of(3);
-    for (const std::string flags : {"--authority", "--authority --finish"}) {
-        Words rotate{"certificates", "rotate", "--authority"};
+    for (const std::string flags : {"--ca", "--ca --finish"}) {
+        Words rotate{"certificates", "rotate", "--ca"};
         if (says(flags, "--finish")) rotate.emplace_back("--finish");
         const Process command = begin(rotate);
         await_first_restart();
@@ -274,11 +274,10 @@ TEST_F(LongKilledRollout, OfACaRotationEndsByItself) {
     form_of(3);
     const auto ca = [&] { return pki::read_ca(cluster().layout().pki()).value().value(); };
     for (int round = 0; round < rounds; round += 2) {
-        ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--authority"}));
+        ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--ca"}));
         ASSERT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
-        ASSERT_NO_FATAL_FAILURE(
-            run_with_kills({"certificates", "rotate", "--authority", "--finish"}));
-        const Ran again = cluster().command({"certificates", "rotate", "--authority", "--finish"});
+        ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--ca", "--finish"}));
+        const Ran again = cluster().command({"certificates", "rotate", "--ca", "--finish"});
         ASSERT_TRUE(says(again.err, "no CA rotation is under way")) << again.out << again.err;
     }
 }

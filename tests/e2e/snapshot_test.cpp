@@ -196,7 +196,7 @@ TEST_P(SnapshotsOfOneRelease, BringBackAClusterThatLostAllItsVolumes) {
 TEST_P(SnapshotsOfOneRelease, AreFollowedByEveryChange) {
     form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
     const test::Process follower(
-        {quorate_binary(), "snapshot", "follow", store, "--dir", cluster().layout().root()},
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster().layout().root()},
         dir / "follow.log");
     cluster().await("the first snapshot", [&] {
         return text_of(dir / "follow.log").find("all later changes") != std::string::npos;
@@ -389,7 +389,7 @@ esac
             {"env", "KUBECTL=" + (dir / "kubectl").string(), "PROGRAM=" + quorate_binary(),
              "PATH=" + cluster().etcd().parent_path().string() + ":/usr/bin:/bin",
              "MEMBER=--endpoint https://127.0.0.1:" + std::to_string(cluster().client_port(0)) +
-                 " --keys " + cluster().layout().pki().string(),
+                 " --cert-dir " + cluster().layout().pki().string(),
              dir / "kubectl-quorate", "snapshot"});
         return run(words);
     };

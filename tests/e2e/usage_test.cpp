@@ -71,13 +71,13 @@ TEST_F(UsageOfEtcd, CountsEachKeyOnceInASnapshotOfSeveralParts) {
     for (int i = 0; i < 21; ++i)
         put("/app/" + std::to_string(i % 7), 1000);
     must(client.snapshot(bare.dir() / "snapshot", deadline));
-    EXPECT_EQ(field("/app/", "keys", {"--snapshot", bare.dir() / "snapshot"}), 7);
+    EXPECT_EQ(field("/app/", "keys", {"--snapshot-file", bare.dir() / "snapshot"}), 7);
 }
 
 TEST(Usage, RefusesAnEmptySnapshot) {
     const TempDir dir;
     std::ofstream(dir / "empty").close();
-    EXPECT_EQ(run({quorate_binary(), "usage", "--snapshot", dir / "empty"}).status, 7);
+    EXPECT_EQ(run({quorate_binary(), "usage", "--snapshot-file", dir / "empty"}).status, 7);
 }
 
 TEST(Usage, ReadsAClusterOfQuorate) {

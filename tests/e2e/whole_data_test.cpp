@@ -182,7 +182,7 @@ TEST_F(WholeData, V2KeysAreCountedAndNeedConsent) {
     expect_stop(cluster.command({"migrate", "plan", url}), "v2-keys", "has 20 keys");
     expect_stop(run({quorate_binary(), "snapshot", "create", dir / "store", "--endpoint", url}),
                 "v2-keys");
-    expect_stop(run({quorate_binary(), "snapshot", "follow", dir / "store", "--endpoint", url}),
+    expect_stop(run({quorate_binary(), "backup", "follow", dir / "store", "--endpoint", url}),
                 "v2-keys");
     old.stop(SIGTERM);
     shell("tar czf data.tgz data");

@@ -66,8 +66,9 @@ class Command(InFolder):
                 *) cat '{JOURNALS}'/$(echo "$*" | grep -o 'replica-[0-9]').journal ;;
             esac""")
         kubectl.chmod(0o700)
-        ran = self.quorate("report", "--namespace", "n", "--kubectl", kubectl)
-        self.assertRegex(ran.stdout, "covers n/replica .* of replicas 0 and 2;")
+        ran = subprocess.run(["kubectl-quorate", "report", "--namespace", "n", "--kubectl", kubectl], executable=QUORATE,
+                             cwd=self.folder, capture_output=True, text=True, check=True)
+        self.assertRegex(" ".join(ran.stdout.split()), "covers n/replica .* of replicas 0 and 2;")
         self.assertIn("Left out: replica-1", ran.stderr)
 
 

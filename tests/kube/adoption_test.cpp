@@ -71,7 +71,7 @@ class Adoption : public Lifecycle {
 
     Ran plan() {
         return run(cluster().plugin(
-            {"adopt", "plan", "q", "--snapshots", dir_ / "snapshots", "--output", "json"}));
+            {"adopt", "plan", "q", "--to", dir_ / "snapshots", "--output", "json"}));
     }
     Words planned_values() {
         const Ran planned = plan();

@@ -91,11 +91,11 @@ TEST_F(LongKilledOperations, ACaRotationEndsByItself) {
     const Words ids = cluster().member_ids(3);
     for (RandomKills kills(cluster()); kills.needs_round();) {
         const std::string former = trusted_authorities();
-        kills.disturb_command({"certificates", "rotate", "--authority"});
+        kills.disturb_command({"certificates", "rotate", "--ca"});
         EXPECT_NE(trusted_authorities().find(former), std::string::npos);
         expect_writes_go_on();
         write_with_a_new_certificate(3);
-        kills.disturb_command({"certificates", "rotate", "--authority", "--finish"});
+        kills.disturb_command({"certificates", "rotate", "--ca", "--finish"});
         EXPECT_EQ(trusted_authorities().find(former), std::string::npos);
         EXPECT_EQ(cluster().member_ids(3), ids);
         expect_writes_go_on();

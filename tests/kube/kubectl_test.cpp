@@ -74,7 +74,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     await_status_steady();
     // On a slow machine an answer may be missing, so each output is awaited.
     std::string table;
-    await_output({"status"}, "q is steady: 3 of 3 ready, epoch 1", table);
+    await_output({"status"}, "healthy: 3 of 3 serve, one may fail", table);
     EXPECT_TRUE(has(table, "NAME  READY  ROLE")) << table;
     const Json picture = status();
     for (int i = 0; i < 3; ++i)
@@ -89,7 +89,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     EXPECT_FALSE(has(members, "but not in")) << members;
 
     std::string printed;
-    await_output({"explain", "--last", "50"}, "q is steady", printed);
+    await_output({"explain", "--last", "50"}, "healthy: 3 of 3", printed);
     for (const char* replica : {"replica 0 event", "replica 1 event", "replica 2 event"})
         EXPECT_TRUE(has(printed, replica)) << printed;
 
@@ -380,12 +380,12 @@ TEST_F(Kubectl, StatusNamesTheMemoryLimitThatKillsEtcd) {
 TEST_F(Kubectl, TheAuthorityIsReplacedPodByPodWhileAClientWrites) {
     form();
     const Words ids = cluster().member_ids(3);
-    const std::string prepared = must_quorate({"certificates", "rotate", "q", "--authority"});
-    EXPECT_TRUE(has(prepared, "--authority --finish")) << prepared;
+    const std::string prepared = must_quorate({"certificates", "rotate", "q", "--ca"});
+    EXPECT_TRUE(has(prepared, "--ca --finish")) << prepared;
     expect_writes_go_on();  // the writer's certificate is of the former authority
 
     write_with_a_new_certificate(3);
-    must_quorate({"certificates", "rotate", "q", "--authority", "--finish"});
+    must_quorate({"certificates", "rotate", "q", "--ca", "--finish"});
     EXPECT_TRUE(has(must_quorate({"certificates", "rotate", "q"}), "nothing restarts"));
     EXPECT_EQ(cluster().member_ids(3), ids) << "no member was replaced";
     expect_epoch_one();
@@ -442,7 +442,8 @@ TEST_F(Kubectl, ARestoreEndsWithoutItsCommandWhileTheReplicaCountIsSetBack) {
     etcdctl(0, {"put", "a", "now"});
     const std::string token = word_after(must_quorate({"restore", "plan", store, "q"}), "--token");
     const std::string pod = cluster().pod_uid(0);
-    const Ran left = quorate({"restore", "apply", store, "--token", token, "--wait", "1ms", "q"});
+    const Ran left =
+        quorate({"restore", "apply", store, "--token", token, "--timeout", "1ms", "q"});
     // On a slow machine the restore is done before the command's first look.
     EXPECT_TRUE(has(left.err, "the agents go on") || has(left.out + left.err, ": done"))
         << left.out << left.err;

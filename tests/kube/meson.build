@@ -18,6 +18,7 @@ kube_e2e = executable('kube_e2e',
   'rollouts_test.cpp',
   'scaling_test.cpp',
   'security_test.cpp',
+  'simulator_test.cpp',
   'statefulset_test.cpp',
   'strict_cluster_test.cpp',
   'waiting_pods_test.cpp',
@@ -55,7 +56,7 @@ foreach name, what : kube_runs
     suite: name == 'kube' ? ['kube'] : ['kube', 'long'],
     args: ['test'] + what,
     env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_e2e.full_path()},
-    depends: [quorate, kube_e2e],
+    depends: [quorate, quorate_sim, kube_e2e],
     is_parallel: false,
     timeout: name == 'kube' ? 1500 : 14400)
 endforeach

@@ -162,7 +162,7 @@ TEST_F(Rights, EachVerbIsNeeded) {
         if (before > 0) cluster().await_steady(before);
         take(right);
         if (by_rotation)
-            run(cluster().plugin({"certificates", "rotate", "--authority", "--wait", "1s"}));
+            run(cluster().plugin({"certificates", "rotate", "--ca", "--timeout", "1s"}));
         else
             cluster().scale(before + 1);
         cluster().await("words about " + right.verb + " of " + right.resource,
@@ -182,7 +182,7 @@ TEST_F(Rights, NoOtherVerbIsUsed) {
     cluster().await_steady(3);
     cluster().scale(1);
     cluster().await_steady(1);
-    const Ran rotated = run(cluster().plugin({"certificates", "rotate", "--authority"}));
+    const Ran rotated = run(cluster().plugin({"certificates", "rotate", "--ca"}));
     EXPECT_EQ(rotated.status, 0) << rotated.err;
     std::set<std::string> granted_words;
     for (const Right& right : granted())

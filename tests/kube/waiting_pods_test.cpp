@@ -92,7 +92,7 @@ TEST_F(WaitingPods, ARestartWaitsForANodeThatIsDown) {
 TEST_F(WaitingPods, AResizeWaitsForAPodThatIsDown) {
     form_and_cut_first_pod();
     auto resize = std::async(std::launch::async, run,
-                             cluster().plugin({"resize", "--storage", "6Gi", "--wait", "3m"}));
+                             cluster().plugin({"resize", "--storage", "6Gi", "--timeout", "3m"}));
     expect_last_pod_to_wait();
     heal_first_pod();
     const Ran ran = resize.get();

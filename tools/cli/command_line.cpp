@@ -15,12 +15,12 @@ namespace {
 // An option has one kind of value in all verbs. Numbers are N.
 constexpr std::pair<const char*, const char*> value_names[] = {
     {"DURATION",
-     " --timeout --wait --request-timeout --ttl --since --older-than --schedule --drill "
+     " --timeout --request-timeout --ttl --since --older-than --schedule --drill "
      "--prove-every --until "},
-    {"DIR", " --dir --config-dir --keys --data --spool --workplace --snapshots --failures "},
+    {"DIR", " --dir --config-dir --cert-dir --data --spool --workplace --failures "},
     {"FILE",
-     " --token-file --password-file --identity --cacert --cert --hosts-file "
-     "--report --kubeconfig --tape --scenario --waivers "},
+     " --token-file --password-file --identity --cacert --cert --cert-key --hosts-file "
+     "--snapshot-file --report --kubeconfig --tape --scenario --waivers "},
     {"PATH", " --to --journal --kubectl "},
     {"RELEASE|PATH", " --etcd --through "},
     {"NAME",

@@ -4,32 +4,14 @@
 #include <utility>
 
 #include "tools/cli/syntax.hpp"
+#include "tools/cli/wrap.hpp"
 
 namespace quorate::cli {
 namespace {
 
-constexpr std::size_t terminal_width = 80;
 constexpr std::size_t page_width = 100;
 constexpr std::size_t verb_column = 17;
 constexpr std::size_t option_column = 26;
-
-// Goes on after `line`, and begins each further line with `indent` spaces.
-std::string wrapped(std::string line, const std::string& text, std::size_t indent,
-                    std::size_t width) {
-    std::string lines;
-    std::istringstream words(text);
-    bool is_first = true;
-    for (std::string word; words >> word; is_first = false) {
-        if (!is_first && line.size() + 1 + word.size() > width) {
-            lines += line + "\n";
-            line.assign(indent, ' ');
-        } else if (!is_first) {
-            line += ' ';
-        }
-        line += word;
-    }
-    return lines + line + "\n";
-}
 
 std::string help_row(const std::string& term, const std::string& text, std::size_t column) {
     std::string line = "  " + term;

@@ -1,14 +1,22 @@
 #include "tools/cli/printable.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <atomic>
 #include <iterator>
 #include <streambuf>
+#include <tuple>
+
+#include "adapters/base/warn.hpp"
 
 namespace quorate::cli {
 namespace {
 
 constexpr char escape = '\x1b';
 constexpr std::string_view colours[] = {"\x1b[0m", "\x1b[31m", "\x1b[32m", "\x1b[33m"};
+
+std::atomic<bool> has_transient_line = false;
 
 bool begins_a_colour(std::string_view text) {
     return std::any_of(std::begin(colours), std::end(colours),
@@ -40,6 +48,7 @@ class Filter final : public std::streambuf {
     int sync() override { return target_->pubsync(); }
 
     bool write(std::string_view piece) {
+        show_transient_line("");
         const std::string text = printable_.next(piece);
         const auto size = static_cast<std::streamsize>(text.size());
         return target_->sputn(text.data(), size) == size;
@@ -92,6 +101,13 @@ void print_only_text(std::ostream& stream) {
 std::streambuf* unfiltered(const std::ostream& stream) {
     const auto* filter = dynamic_cast<const Filter*>(stream.rdbuf());
     return filter == nullptr ? stream.rdbuf() : filter->target();
+}
+
+void show_transient_line(std::string_view line) {
+    if (!has_transient_line.exchange(!line.empty()) && line.empty()) return;
+    const std::string text =
+        "\r" + Printable().next(without_line_ends(std::string(line))) + "\x1b[K";
+    std::ignore = ::write(STDERR_FILENO, text.data(), text.size());  // only a person misses it
 }
 
 }  // namespace quorate::cli

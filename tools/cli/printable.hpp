@@ -25,4 +25,8 @@ void print_only_text(std::ostream& stream);
 // The way around it, for a file that is written to standard output.
 std::streambuf* unfiltered(const std::ostream& stream);
 
+// Shows a line on stderr, which must be a terminal, until such a stream prints anything or until
+// the next call. An empty one only takes the last away.
+void show_transient_line(std::string_view line);
+
 }  // namespace quorate::cli

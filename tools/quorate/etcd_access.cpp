@@ -4,7 +4,7 @@ namespace quorate::cli {
 
 void add_etcd_access(const Verb& verb, backup::EtcdAccess& access) {
     verb.add_option(
-            "--keys", access.keys,
+            "--cert-dir", access.keys,
             "for --endpoint: a directory with ca.crt and either client.crt/client.key or ca.key")
         .needs("--endpoint");
     auto user =

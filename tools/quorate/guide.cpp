@@ -9,7 +9,7 @@ Guide guide_to_quorate() {
                    "see kubectl quorate.",
         .groups = {
             {"Start and stop",           {"up", "down", "server", "token"}},
-            {"Bring your data",          {"adopt", "migrate", "config"}},
+            {"Bring your data",          {"adopt", "migrate"}},
             {"Connect programs",         {"client", "auth", "certificates"}},
             {"See what is going on",     {"status", "wait", "explain", "report", "log", "check", "usage"}},
             {"Change a running cluster", {"scale", "set", "upgrade", "abort"}},
@@ -33,7 +33,7 @@ Guide guide_to_quorate() {
             {"migrate plan", "migrate plan sqlite:///var/lib/rancher/k3s/server/db/state.db"},
             {"client add", "client add shop --prefix /shop/"},
             {"client add", "client add k3s --for k3s"},
-            {"certificates rotate", "certificates rotate --authority"},
+            {"certificates rotate", "certificates rotate --ca"},
             {"status", "status -o json"},
             {"wait", "wait --timeout 5m"},
             {"explain", "explain --replica 1 --last 20"},
@@ -59,7 +59,7 @@ Guide guide_to_quorate() {
             {"uninstall", "server uninstall"}, {"logs", "log"}, {"health", "status"},
             {"info", "status"}, {"ps", "status"}, {"member", "status"}, {"members", "status"},
             {"doctor", "check"}, {"cancel", "abort"}, {"update", "upgrade"}, {"import", "migrate"},
-            {"settings", "set"}, {"user", "client"}},
+            {"settings", "set"}, {"config", "set"}, {"user", "client"}},
         .common_options = {"--dir"}};
 }
 
@@ -77,7 +77,7 @@ Guide guide_to_plugin() {
             {"This program",             {"help", "version"}}},
         .examples = {
             {"", "status --namespace db"},
-            {"", "restore plan s3://backups/prod --at 10m --namespace db"},
+            {"", "restore plan --at 10m --namespace db"},
             {"status", "status -n db -o wide"},
             {"wait", "wait -n db --timeout 5m"},
             {"report", "report -n db --since 2h --to incident.html"},
@@ -90,7 +90,7 @@ Guide guide_to_plugin() {
             {"get", "status"}, {"describe", "status"}, {"backup", "snapshot"}, {"doctor", "check"},
             {"cancel", "abort"}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
-                           "--kubectl"}};
+                           "--kubectl", "--request-timeout"}};
 }
 // clang-format on
 

@@ -9,6 +9,7 @@
 #include "tools/quorate/checkup/usage.hpp"
 #include "tools/quorate/guide.hpp"
 #include "tools/quorate/kubernetes/plugin.hpp"
+#include "tools/quorate/print/progress_bar.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/restore/prepare.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -41,7 +42,6 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_restore_receive(restore);
     add_restore_prepare(restore);
     add_migrate(program);
-    add_config(program);
     add_sim(program);
     add_upgrade(program);
     add_set(program);
@@ -61,6 +61,7 @@ int main(int argc, char** argv) {
     using namespace quorate::cli;
     use_private_umask();
     quorate::delete_temporary_files_on_signals();
+    show_transfers();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
     if (kubectl::is_plugins_completion(argv[0])) {

@@ -178,7 +178,7 @@ Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
 }
 
 Exit apply_salvage(const SalvageArguments& arguments) {
-    const auto wait = duration_of("--wait", arguments.wait);
+    const auto wait = duration_of("--timeout", arguments.timeout);
     if (!wait) return Exit::usage;
     auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();

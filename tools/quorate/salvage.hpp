@@ -17,7 +17,7 @@ struct SalvageArguments : TargetArguments {
     Source backup;    // its place is empty for the cluster's own store
     std::string use;  // the name of a source; empty: the best, if nothing stands in the way
     std::string token;
-    std::string wait = "15m";
+    std::string timeout = "15m";
 };
 
 // The options that `plan` and `apply` must have alike.

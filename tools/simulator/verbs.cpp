@@ -21,6 +21,7 @@
 #include "tools/cli/commit.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/simulator/apart.hpp"
+#include "tools/simulator/job.hpp"
 #include "tools/simulator/life.hpp"
 #include "tools/simulator/swarm.hpp"
 #include "tools/simulator/verbs.hpp"
@@ -55,6 +56,9 @@ struct Asked {
     bool twice = false;
     bool rewrite = false;
     std::string seeds;
+    std::string part;
+    std::string image;
+    unsigned pods = 10;
     double minutes = 0;
     unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
 };
@@ -223,25 +227,28 @@ std::optional<SwarmReport> run_many(const Asked& asked) {
     });
 }
 
+Exit keep_failure(const std::filesystem::path& folder, const std::string& name,
+                  const std::string& scenario) {
+    const std::string file = folder / name;
+    std::error_code error;  // the write fails then
+    std::filesystem::create_directories(folder, error);
+    if (!(std::ofstream(file) << scenario << std::flush))
+        return fail(Exit::failed, file + ": cannot be written");
+    std::cout << file
+              << ": is reduced to the faults that matter; quorate sim run --tape replays it\n";
+    return Exit::ok;
+}
+
 // Writes a file such as "S5-seed-24258.scn"; none when the life does not fail again.
 Exit write_bundle(const Asked& asked, const sim::RunVerdict& verdict, const sim::Tape& tape,
                   const sim::ShrinkOptions& options) {
     const auto shrunk = sim::shrink(tape, options);
     if (!shrunk) return Exit::ok;
-    const std::filesystem::path file =
-        std::filesystem::path(asked.bundles) /
-        (verdict.broken() + "-seed-" + std::to_string(verdict.seed) + ".scn");
-    const std::string release = cli::release();
-    std::error_code error;
-    std::filesystem::create_directories(asked.bundles, error);
-    std::ofstream out(file);
-    out << (shrunk->verdict.ending == sim::Ending::crashed
-                ? sim::bundle_of_crash(tape, shrunk->tape, shrunk->verdict, release)
-                : sim::bundle(tape, shrunk->tape, release));
-    if (!out.flush()) return fail(Exit::failed, file.string() + ": cannot be written");
-    std::cout << file.string() << ": reduced to " << shrunk->tape.episodes.size()
-              << " faults; quorate sim run --tape replays it\n";
-    return Exit::ok;
+    return keep_failure(asked.bundles,
+                        verdict.broken() + "-seed-" + std::to_string(verdict.seed) + ".scn",
+                        shrunk->verdict.ending == sim::Ending::crashed
+                            ? sim::bundle_of_crash(tape, shrunk->tape, shrunk->verdict, release())
+                            : sim::bundle(tape, shrunk->tape, release()));
 }
 
 // One bundle for each distinct failure, not for each life that shows it.
@@ -259,7 +266,92 @@ void write_bundles(const Asked& asked, const SwarmReport& report) {
     }
 }
 
+// The options that choose the lives of a swarm, as they are typed.
+std::vector<std::string> swarm_words(const Asked& asked) {
+    std::vector<std::string> words;
+    for (const auto& [option, value] :
+         {std::pair("--seeds", asked.seeds), std::pair("--until", asked.until),
+          std::pair("--etcd", asked.etcd), std::pair("--faults", asked.faults),
+          std::pair("--replicas", asked.replicas == 0 ? "" : std::to_string(asked.replicas))})
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    for (const auto& [flag, is_set] :
+         {std::pair("--servers", asked.servers), std::pair("--adopting", asked.adopts),
+          std::pair("--growing", asked.grows)})
+        if (is_set) words.emplace_back(flag);
+    return words;
+}
+
+// nullopt: the error was printed.
+std::optional<SeedRange> seeds_for(const Asked& asked, unsigned pods) {
+    const auto seeds = parse_seeds(asked.seeds);
+    if (seeds && seeds->second - seeds->first >= pods - 1)
+        return SeedRange{seeds->first, seeds->second};
+    fail(Exit::usage, "--seeds: \"" + asked.seeds +
+                          "\" is not a range such as 1..20000 with a seed for each of " +
+                          std::to_string(pods) + " pods");
+    return std::nullopt;
+}
+
+Exit print_job(const Asked& asked) {
+    if (!options_of(asked) || !seeds_for(asked, asked.pods)) return Exit::usage;
+    std::cout << job_manifest(asked.image, asked.pods, swarm_words(asked)) << std::flush;
+    return Exit::ok;
+}
+
+// Succeeds also if lives fail, because Kubernetes would only run them again.
+Exit live_part(Asked asked) {
+    const auto part = parse_part(asked.part);
+    if (!part) return fail(Exit::usage, "--part: \"" + asked.part + "\" is not a part such as 0/8");
+    const auto all = seeds_for(asked, part->count);
+    if (!all) return Exit::usage;
+    PartReport own{*part, std::string("commit ") + commit()};
+    for (const std::string& word : swarm_words(asked))
+        own.job += " " + word;
+    const SeedRange seeds = seeds_of(*part, *all);
+    asked.seeds = std::to_string(seeds.first) + ".." + std::to_string(seeds.last);
+    const auto report = run_many(asked);
+    if (!report) return Exit::usage;
+    if (stop) return fail(Exit::failed, "interrupted before all seeds of this part were run");
+    own.lives = report->lives;
+    own.exit_code = report->exit_code();
+    for (const sim::RunVerdict& failure : report->failures)
+        own.failures.push_back(sim::text_of(failure));
+    if (!asked.bundles.empty()) write_bundles(asked, *report);
+    std::error_code none;  // without failures there is no folder
+    for (const auto& file : std::filesystem::directory_iterator(asked.bundles, none))
+        own.scenarios[file.path().filename()] = text_in(file.path()).value_or("");
+    std::cout << line_of(own) << std::flush;
+    return Exit::ok;
+}
+
+Exit gather_parts(const Asked& asked) {
+    const auto [sum, missing, trouble] = gather(std::cin);
+    if (!trouble.empty())
+        return fail(Exit::usage, "stdin: " + trouble +
+                                     "; give it the output of kubectl logs --selector "
+                                     "job-name=quorate-sim --tail=-1 once the Job is complete");
+    const char* outcome = sum.exit_code != 0 ? "FAIL" : missing.empty() ? "PASS" : "UNFINISHED";
+    std::cout << outcome << " seeds=" << sum.lives << " failed=" << sum.failures.size()
+              << " pods=" << sum.part.count - missing.size() << "\n"
+              << sum.job << "\n";
+    for (const std::string& failure : sum.failures)
+        std::cout << failure << "\n";
+    for (const auto& [name, scenario] : sum.scenarios)
+        if (const Exit kept =
+                keep_failure(asked.bundles.empty() ? "failures" : asked.bundles, name, scenario);
+            kept != Exit::ok)
+            return kept;
+    std::cout.flush();
+    if (!missing.empty())
+        fail(Exit::failed, std::to_string(missing.size()) + " of " +
+                               std::to_string(sum.part.count) +
+                               " pods have not reported, the first is that of index " +
+                               std::to_string(missing.front()) + "; see kubectl get pods");
+    return sum.exit_code == 0 && !missing.empty() ? Exit::failed : static_cast<Exit>(sum.exit_code);
+}
+
 Exit swarm(const Asked& asked) {
+    if (!asked.part.empty()) return live_part(asked);
     const auto begin = std::chrono::steady_clock::now();
     const auto report = run_many(asked);
     if (!report) return Exit::usage;
@@ -467,7 +559,23 @@ void add_sim_verbs(const Verb& program) {
         .in_range(1U, 256U);
     add_life(many);
     many.add_option("--failures", asked->bundles, "folder for a report on each failure");
+    many.add_option("--part", asked->part, "for a pod of `job`: its part of the seeds, such as 0/8")
+        .needs("--seeds")
+        .excludes({"--minutes"});
     many.runs([asked] { return swarm(*asked); });
+    const Verb job = program.add_verb("job", "prints a Kubernetes Job that runs a swarm in pods");
+    job.add_option("--image", asked->image, "the simulator's image").required();
+    job.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000").required();
+    job.add_option("--pods", asked->pods, "number of pods; each uses one processor")
+        .show_default()
+        .in_range(1U, job_pods_max);
+    add_life(job);
+    job.runs([asked] { return print_job(*asked); });
+    const Verb logs =
+        program.add_verb("gather", "reads that Job's logs from stdin, and sums them up");
+    logs.add_option("--failures", asked->bundles,
+                    "folder for a report on each failure; default: failures");
+    logs.runs([asked] { return gather_parts(*asked); });
     auto scenarios = std::make_shared<std::string>("scenarios");
     const Verb mistakes = program.add_verb(
         "mutants", "checks that deliberately injected bugs are detected (for developers)");

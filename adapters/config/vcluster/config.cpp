@@ -207,7 +207,7 @@ Result<Config> parse_config(std::string_view text, std::string_view where) {
     if (!config)
         std::replace_if(
             config.error().what.begin(), config.error().what.end(),
-            [](char c) { return (c >= 0 && c < ' ') || c == 127; }, '?');
+            [](unsigned char c) { return c < ' ' || c == 127; }, '?');
     return config;
 }
 

@@ -91,7 +91,7 @@ std::string in_words(const Former& key) {
 
 std::optional<Problem> former_in(const Document& document) {
     const std::string advice =
-        "; that is the syntax of vCluster 0.19 and older, which `quorate config convert` rewrites";
+        "; that is the syntax of vCluster 0.19 and older, which `quorate migrate values` rewrites";
     std::optional<Problem> found;
     each_flag(document, [&](const Path& path, const std::string& argument, const Path& now) {
         if (!found) found = Problem{path, "--" + flag_name(argument) + " is now " + now + advice};

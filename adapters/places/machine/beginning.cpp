@@ -44,11 +44,6 @@ Result<void> check_volumes_are_empty(const Layout& layout) {
     return {};
 }
 
-std::string command_to_begin_again(const Layout& layout, const std::string& store) {
-    const std::string dir = in_dir(layout);
-    return "quorate down" + dir + " && quorate up --detach" + dir + " --from " + as_word(store);
-}
-
 Beginning beginning_in(const Layout& layout) {
     if (!present(beginning_folder(layout))) return Beginning::none;
     // A volume that cannot be examined is not known to hold data.

@@ -16,9 +16,6 @@ namespace quorate::machine {
 // Refused: a replica of this directory holds data, which the snapshot would replace.
 Result<void> check_volumes_are_empty(const Layout& layout);
 
-// What a person types when all volumes of a cluster are lost.
-std::string command_to_begin_again(const Layout& layout, const std::string& store);
-
 enum class Beginning {
     none,
     incomplete,  // `up --from` has failed or was killed; it must be repeated

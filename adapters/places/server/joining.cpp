@@ -332,7 +332,8 @@ class FirstStart {
         if (knocks.empty())
             return unavailable(
                 "is empty, and this machine was the only server of its cluster; mount its disk, or "
-                "run quorate server uninstall --last, found a new cluster and restore a backup",
+                "run quorate server uninstall --end-cluster, found a new cluster and restore a "
+                "backup",
                 layout_.root());
         return unavailable(
             "has no cluster yet; the first machine that --server names founds it, "

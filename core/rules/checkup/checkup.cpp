@@ -199,7 +199,7 @@ Checkup judge(const RunningEtcd& etcd) {
         result.unchecked.push_back({"certificate", url + " showed no certificate",
                                     "check from the machine of that member"});
     result.unchecked.push_back({"backup", "etcd does not know whether it is backed up",
-                                "check your newest backup with --snapshot"});
+                                "check your newest backup with --snapshot-file"});
     return result;
 }
 

@@ -76,7 +76,7 @@ release: {{ include "quorate.name" . }}
     "storage" "controlPlane.statefulSet.persistence.volumeClaim"
     "etcd" "controlPlane.backingStore.etcd.deploy" -}}
 {{- if hasKey $.Values $former -}}
-{{- fail (printf "%s: is now %s; to convert values from vCluster 0.19 or older, run: quorate config convert FILE" $former $now) -}}
+{{- fail (printf "%s: is now %s; to convert values from vCluster 0.19 or older, run: quorate migrate values FILE" $former $now) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

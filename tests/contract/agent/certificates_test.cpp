@@ -157,7 +157,7 @@ TEST_F(CertificatesTest, AnAuthorityThatEndsSoonWantsToBeReplaced) {
     make(3640);
     look(1);
     EXPECT_FALSE(refused);
-    EXPECT_THAT(warning, HasSubstr("quorate certificates rotate --authority"));
+    EXPECT_THAT(warning, HasSubstr("quorate certificates rotate --ca"));
 }
 
 }  // namespace

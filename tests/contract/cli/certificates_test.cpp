@@ -60,12 +60,12 @@ TEST_F(CertificateVerbs, TheListSaysWhatThereIsAndWhatClientsNeed) {
 TEST_F(CertificateVerbs, TheCaIsReplacedInTwoSteps) {
     make(0);
     const std::string first = authority();
-    const Ran prepared = quorate({"rotate", "--authority"});
+    const Ran prepared = quorate({"rotate", "--ca"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
-    EXPECT_THAT(prepared.out, HasSubstr("quorate certificates rotate --authority --finish --dir "));
+    EXPECT_THAT(prepared.out, HasSubstr("quorate certificates rotate --ca --finish --dir "));
     EXPECT_THAT(quorate({"list"}).out, HasSubstr("copies of the certificates now need"));
     EXPECT_THAT(test::text_of(pki / "ca.crt"), HasSubstr("-----END CERTIFICATE-----\n-----BEGIN"));
-    EXPECT_EQ(quorate({"rotate", "--authority", "--finish"}).status, 0);
+    EXPECT_EQ(quorate({"rotate", "--ca", "--finish"}).status, 0);
     EXPECT_NE(authority(), first);
     EXPECT_TRUE(pki::ensure_pki(pki, {"localhost"}));
 }
@@ -73,7 +73,7 @@ TEST_F(CertificateVerbs, TheCaIsReplacedInTwoSteps) {
 TEST_F(CertificateVerbs, TheSecondStepAloneSaysWhomItWouldCutOff) {
     make(0);
     const std::string before = test::text_of(pki / "ca.crt");
-    const Ran finished = quorate({"rotate", "--authority", "--finish"});
+    const Ran finished = quorate({"rotate", "--ca", "--finish"});
     EXPECT_EQ(finished.status, 5);
     EXPECT_THAT(finished.err, HasSubstr("kube-apiserver"));
     EXPECT_EQ(test::text_of(pki / "ca.crt"), before);
@@ -83,16 +83,15 @@ TEST_F(CertificateVerbs, AnExpiredAuthorityIsReplacedWithTheCommandThatNamesIt) 
     make(11);
     const auto expired = pki::ensure_pki(pki, {"localhost"});
     ASSERT_FALSE(expired);
-    EXPECT_THAT(expired.error().what,
-                HasSubstr("quorate certificates rotate --authority --finish"));
-    const Ran replaced = quorate({"rotate", "--authority", "--finish"});
+    EXPECT_THAT(expired.error().what, HasSubstr("quorate certificates rotate --ca --finish"));
+    const Ran replaced = quorate({"rotate", "--ca", "--finish"});
     EXPECT_EQ(replaced.status, 0) << replaced.err;
     EXPECT_TRUE(pki::ensure_pki(pki, {"localhost"}));
 }
 
 TEST_F(CertificateVerbs, WhatCannotBeDoneIsSaidInOneLine) {
     EXPECT_EQ(quorate({"rotate", "--finish"}).status, usage);
-    const Ran none = quorate({"rotate", "--authority"});
+    const Ran none = quorate({"rotate", "--ca"});
     EXPECT_NE(none.status, 0);
     EXPECT_THAT(none.err, HasSubstr("quorate up creates them"));
     fs::remove_all(dir / "cluster");

@@ -30,7 +30,7 @@ class OldBackups(unittest.TestCase):
                 with self.subTest(release=store.name, revision=revision), tempfile.TemporaryDirectory() as folder:
                     file = f"{folder}/snapshot.db"
                     quorate("snapshot", "get", f"file://{store}", "--revision", str(revision), "--to", file)
-                    usage = json.loads(quorate("usage", "--snapshot", file, "--output", "json"))
+                    usage = json.loads(quorate("usage", "--snapshot-file", file, "--output", "json"))
                     self.assertEqual((usage["revision"], usage["total"]["keys"]), (revision, keys))
 
 

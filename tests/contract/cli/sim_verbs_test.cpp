@@ -102,8 +102,7 @@ TEST(SimVerbs, WhereTheSimulatorIsNotInstalledTheNextStepIsPrinted) {
     const Ran ran = run({alone, "sim", "run", "--seed", "7"});
     EXPECT_EQ(ran.status, 2);
     EXPECT_EQ(ran.out, "");
-    EXPECT_NE(ran.err.find("ninja -C build tools/quorate/quorate-sim"), std::string::npos)
-        << ran.err;
+    EXPECT_NE(ran.err.find("install the package quorate-sim"), std::string::npos) << ran.err;
 }
 
 // Options after `sim` belong to the simulator, even those that quorate also has.

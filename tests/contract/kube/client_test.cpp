@@ -323,7 +323,7 @@ TEST_F(AuthoritySecret, OfAnotherClusterIsRefusedAndNothingIsReplaced) {
     EXPECT_EQ(*read_file(dir / "ca.crt"), before);
 }
 
-// What `kubectl quorate certificates rotate --authority` writes, and how agents follow.
+// What `kubectl quorate certificates rotate --ca` writes, and how agents follow.
 TEST_F(AuthoritySecret, AgentsFollowEachStepAlsoAfterTheyWereAway) {
     const auto client = shared_server().client();
     const Names names{fresh_name(), "default"};

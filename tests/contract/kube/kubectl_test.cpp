@@ -140,7 +140,7 @@ TEST_F(KubectlQuorate, AMissingRightToListIsNamed) {
 
 TEST_F(KubectlQuorate, AnApiServerThatIsSilentIsReportedAfterTheTimeout) {
     shared_server().suspend();
-    const Ran ran = quorate({"status", "one", "--timeout", "500ms"});
+    const Ran ran = quorate({"status", "one", "--request-timeout", "500ms"});
     shared_server().resume();
     EXPECT_EQ(ran.status, unreachable);
     EXPECT_THAT(ran.err, HasSubstr("timed out after 500ms"));
@@ -215,14 +215,14 @@ TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne)
         return ca_in(answer->body, "the Secret").value();
     };
     const auto old = pki::fingerprints_in(authority().certificates);
-    const Ran prepared = quorate({"certificates", "rotate", "one", "--authority"});
+    const Ran prepared = quorate({"certificates", "rotate", "one", "--ca"});
     EXPECT_EQ(prepared.status, 0) << prepared.err;
     EXPECT_THAT(prepared.out,
                 AllOf(HasSubstr("clients now need the following from Secret one-etcd-certs"),
                       HasSubstr("kubectl quorate certificates rotate one --namespace")));
     EXPECT_EQ(pki::stage_of(authority()), pki::Stage::next_signs);
     EXPECT_EQ(pki::fingerprints_in(authority().certificates).size(), 2U);
-    const Ran finished = quorate({"certificates", "rotate", "one", "--authority", "--finish"});
+    const Ran finished = quorate({"certificates", "rotate", "one", "--ca", "--finish"});
     EXPECT_EQ(finished.status, 0) << finished.err;
     EXPECT_EQ(pki::stage_of(authority()), pki::Stage::settled);
     EXPECT_NE(pki::fingerprints_in(authority().certificates), old);
@@ -270,8 +270,8 @@ TEST_F(KubectlQuorate, APolicyThatIsCutShortIsShownAndContinuedWithoutTheStatefu
     const std::string plan = quorate({"policy", "parallel", "one"}).out;
     const std::size_t at = plan.find("--apply ");
     ASSERT_NE(at, std::string::npos) << plan;
-    const Ran ran =
-        quorate({"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--wait", "1s"});
+    const Ran ran = quorate(
+        {"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--timeout", "1s"});
     EXPECT_EQ(ran.status, timed_out) << ran.out << ran.err;
     EXPECT_THAT(ran.err, HasSubstr("kubectl quorate policy parallel one"));
     must_kubectl({"patch", "statefulset", "one", "--type", "merge", "--patch",

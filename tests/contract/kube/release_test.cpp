@@ -232,7 +232,7 @@ TEST_F(Release, IsResizedOnlyWhenItCanBeAndHelmKeepsTheNewSize) {
     await("statefulsets", "q", "/status/replicas", 0);
     const Json uid = object("statefulsets", "q")["metadata"]["uid"];
     const auto resize = [&](const char* size, const char* wait = "3m") {
-        return run({"kubectl-quorate", "resize", "--storage", size, "--wait", wait});
+        return run({"kubectl-quorate", "resize", "--storage", size, "--timeout", wait});
     };
     EXPECT_THAT(run(helm(claim_size + "20Gi")).err,
                 HasSubstr("kubectl quorate resize q --namespace " + space + " --storage 20Gi"));

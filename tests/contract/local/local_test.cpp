@@ -295,6 +295,21 @@ TEST_F(SignedRecord, IsWhatWasWritten) {
     EXPECT_EQ(record_, *Seal().open(text, "record")) << "people read it without the key";
 }
 
+// Each is the record of a real cluster of three after a rollout, signed anew under a key that is
+// none.
+TEST_F(SignedRecord, OfEachReleaseIsStillAccepted) {
+    int releases = 0;
+    for (const fs::path& folder : fs::directory_iterator(std::getenv("QUORATE_GOLDEN_RECORDS"))) {
+        const auto read = read_record(folder / "record.json", {folder, [](const std::string&) {}});
+        ASSERT_TRUE(read && *read) << folder;
+        EXPECT_EQ((*read)->stage, RecordStage::formed);
+        EXPECT_EQ((*read)->replicas.size(), 3U);
+        EXPECT_EQ((*read)->operation.value().stage, OperationStage::done);
+        ++releases;
+    }
+    EXPECT_GT(releases, 0);
+}
+
 TEST_F(SignedRecord, MayLoseItsLastLineEnd) {
     std::string text = *seal_.close(record_);
     text.pop_back();

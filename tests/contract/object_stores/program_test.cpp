@@ -60,7 +60,7 @@ TEST_F(BackupProgram, KeepsEveryChangeWhenItsKeyIsRotated) {
         expired |= request.method == "PUT" && request.target.ends_with(".json");
         return std::nullopt;
     };
-    const test::Process backup({test::quorate_binary(), "snapshot", "follow", url, "--endpoint",
+    const test::Process backup({test::quorate_binary(), "backup", "follow", url, "--endpoint",
                                 endpoint, "--spool", dir / "spool"},
                                dir / "backup.log");
     ASSERT_TRUE(test::eventually([&] { return has_object(".json"); }))

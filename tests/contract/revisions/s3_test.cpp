@@ -74,7 +74,7 @@ TEST_P(HungS3Server, CostsTheBackupNoChange) {
     etcd::test::Cluster cluster{{}};
     etcd::Client& client = cluster.at(0).client();
     const auto follow = [&] {
-        return test::Process({test::quorate_binary(), "snapshot", "follow", "s3://backups",
+        return test::Process({test::quorate_binary(), "backup", "follow", "s3://backups",
                               "--endpoint", cluster.at(0).endpoint().client_url, "--spool",
                               dir / "spool", "--prove-every", GetParam()},
                              dir / "follow.log");

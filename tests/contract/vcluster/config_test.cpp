@@ -271,7 +271,7 @@ TEST_P(VclusterFormer, SyntaxIsRefusedAndNamedWithItsNewForm) {
         << complaint;
     EXPECT_NE(complaint.find("is now " + std::string(GetParam().now)), std::string::npos)
         << complaint;
-    EXPECT_NE(complaint.find("`quorate config convert`"), std::string::npos) << complaint;
+    EXPECT_NE(complaint.find("`quorate migrate values`"), std::string::npos) << complaint;
 }
 
 // clang-format off

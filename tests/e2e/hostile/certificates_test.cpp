@@ -43,7 +43,7 @@ struct Certificates : Lifecycle {
     }
     // Kills the command once it has made its request.
     void rotate_until_it_is_interrupted() {
-        Process interrupted({quorate_binary(), "certificates", "rotate", "--authority", "--dir",
+        Process interrupted({quorate_binary(), "certificates", "rotate", "--ca", "--dir",
                              cluster().layout().root()},
                             copies / "interrupted.log");
         cluster().await("the request", [&] { return cluster().record().operation.has_value(); });
@@ -80,13 +80,13 @@ TEST_F(Certificates, AreReplacedWithTheirAuthorityWhileAClientWrites) {
     EXPECT_TRUE(writer().goes_on());
 
     rotate_until_it_is_interrupted();
-    const Ran prepared = rotate({"--authority"});
+    const Ran prepared = rotate({"--ca"});
     ASSERT_EQ(prepared.status, 0) << prepared.err << prepared.out;
-    EXPECT_NE(prepared.out.find("--authority --finish"), std::string::npos) << prepared.out;
+    EXPECT_NE(prepared.out.find("--ca --finish"), std::string::npos) << prepared.out;
     EXPECT_EQ(let_in_by(first), replicas) << "clients have time to take the new files";
     const etcd::Tls second = copy("second");
 
-    const Ran finished = rotate({"--authority", "--finish"});
+    const Ran finished = rotate({"--ca", "--finish"});
     ASSERT_EQ(finished.status, 0) << finished.err << finished.out;
     EXPECT_TRUE(writer().goes_on());
     EXPECT_EQ(refusals(), "");

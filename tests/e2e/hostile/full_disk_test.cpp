@@ -109,7 +109,7 @@ TEST_F(FullDisk, OfAStoreDelaysAContinuousBackup) {
     const std::string full = "no space left on " + (dir / "backups").string();
     std::optional<Ballast> ballast(std::in_place, dir / "backups", 2 * mib);
     // The disk of the cluster is too small for a spool as well.
-    const test::Process follower({quorate_binary(), "snapshot", "follow", store, "--dir",
+    const test::Process follower({quorate_binary(), "backup", "follow", store, "--dir",
                                   cluster().layout().root(), "--spool", cluster().layout().spool()},
                                  log);
     await_line(full, 1);
@@ -143,7 +143,7 @@ TEST_F(FullDisk, OfTemporaryFilesIsNamed) {
         return run(words);
     };
     expect_full(
-        with_small({"snapshot", "create", store, "--endpoint", url, "--keys", keys.string()}),
+        with_small({"snapshot", "create", store, "--endpoint", url, "--cert-dir", keys.string()}),
         dir / "small");
     EXPECT_TRUE(stored().empty());
     ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);

@@ -99,7 +99,7 @@ TEST_F(Servers, BadInputChangesNothing) {
     fs::create_directories(b.dir() / "member/wal");
     expect_refusal(invited, 2, {"belongs to no server"});
 
-    expect_one_line(a.quorate({"server", "remove", "a"}), 2, {"the last one", "--last"});
+    expect_one_line(a.quorate({"server", "remove", "a"}), 2, {"the last one", "--end-cluster"});
     expect_one_line(a.quorate({"server", "remove", "b"}), 2, {"no server b"});
     a.must({"token", "rotate"});
     fs::remove_all(b.dir());

@@ -110,8 +110,8 @@ TEST_F(LongOperatedServers, RestoreASnapshotAndFoundAnotherClusterWithIt) {
 TEST_F(LongOperatedServers, ReplaceTheirCaAndAdmitAServerAfterwards) {
     form(2);
     writer().stop();
-    at('b').must({"certificates", "rotate", "--authority"});
-    at('a').must({"certificates", "rotate", "--authority", "--finish"});
+    at('b').must({"certificates", "rotate", "--ca"});
+    at('a').must({"certificates", "rotate", "--ca", "--finish"});
     join(add_machine(), at('a'));
     await_steady("abc");
     EXPECT_NE(etcdctl(at('c'), "get --prefix /written/ --limit 1").out, "");

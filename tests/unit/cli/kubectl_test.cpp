@@ -170,15 +170,14 @@ std::vector<PodReply> two_of_three() {
 
 constexpr std::int64_t five_minutes_later = 1767225600 + 300;
 
-TEST(KubectlStatus, IsALineAReplicaAndTheVerdict) {
+TEST(KubectlStatus, IsALineAReplicaAndTheFindings) {
     const Picture picture = picture_of(statefulset, two_of_three(), db);
     EXPECT_EQ(render_replicas(picture, Width::normal, five_minutes_later),
-              "NAME  READY  ROLE    PHASE    MEMBER-ID  ETCD    AUTHORITY  AGE\n"
-              "db-0  yes    voter   serving  a0         3.6.16  -          5m\n"
-              "db-1  yes    leader  serving  a1         3.6.16  yes        5m\n"
-              "db-2  no     voter   voting   a2         3.6.16  -          -\n");
-    EXPECT_EQ(render_verdict(picture),
-              "db is degraded: 2 of 3 ready, epoch 1, record 9\n"
+              "NAME  READY  ROLE    PHASE    ETCD    AGE\n"
+              "db-0  yes    voter   serving  3.6.16  5m\n"
+              "db-1  yes    leader  serving  3.6.16  5m\n"
+              "db-2  no     voter   voting   3.6.16  -\n");
+    EXPECT_EQ(render_findings(picture),
               "backup: unknown; no agent reports it\n"
               "db-2 does not answer: the pod does not exist\n");
 }
@@ -230,7 +229,7 @@ TEST(KubectlStatus, TheReplicasAreShownAlsoWhenNoAgentAnswers) {
     EXPECT_EQ(json_of(picture)["status"]["phase"], "unknown");
     EXPECT_NE(render_replicas(picture, Width::normal, five_minutes_later).find("db-0  no     -"),
               std::string::npos);
-    EXPECT_NE(render_verdict(picture).find("db-0 does not answer: User \"eve\" cannot create"),
+    EXPECT_NE(render_findings(picture).find("db-0 does not answer: User \"eve\" cannot create"),
               std::string::npos);
 }
 
@@ -241,8 +240,7 @@ TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     answer.view.parked = {ParkedBy::space, {}, "the database is full", step};
     answer.view.diagnosis.findings = {{Topic::parked, {}, {}, "the database is full", "", step}};
     replies[0].output = agent::statuses_text({answer});
-    const std::string text = render_verdict(picture_of(statefulset, replies, db));
-    EXPECT_NE(text.find("db is parked: "), std::string::npos) << text;
+    const std::string text = render_findings(picture_of(statefulset, replies, db));
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),
               std::string::npos)
         << text;

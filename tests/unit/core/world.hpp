@@ -162,19 +162,6 @@ inline State state(std::uint32_t self = 0, std::uint32_t replicas = 3) {
     return state;
 }
 
-// The same with every fact that any effect reads, in a state in which every guard holds.
-inline State rich() {
-    State all = state();
-    all.facts.disk = disk();
-    all.facts.record->rebuild =
-        Rebuild{Ordinal{0}, all.facts.disk->last, LogIndex{20'000}, "token"};
-    all.facts.content = ContentCompared{Revision{490}, {}};
-    all.facts.record_there = RecordRevision{12};
-    all.change.ordinal = Ordinal{2};
-    all.change.member_id = member_id(2);
-    return all;
-}
-
 // The decision of the agent when it observes this a moment later.
 inline Step observe(const State& state, Observation observation, Span passed = milliseconds(10)) {
     return step(state, {EventSeq{state.seq.value + 1}, state.now + passed, std::move(observation)});

@@ -1,6 +1,7 @@
 #include "tools/quorate/adopt/handover.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <iostream>
 
 #include "adapters/api/client.hpp"
@@ -26,6 +27,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span step_pause = milliseconds(100);
+constexpr Span last_requests_take = seconds(1);
 constexpr Span etcd_deadline = seconds(5);
 constexpr std::uint32_t failed_starts_max = 3;
 
@@ -198,9 +200,14 @@ class MemberHandover {
         const UnitState unit = QUORATE_TRY(unit_.state());
         facts_.configured = unit.configured;
         facts_.running = unit.running;
+        if (!facts_.has_restarted) former_pid_ = unit.pid;
+        facts_.only_member_lingers = members_.size() == 1 && facts_.has_restarted && unit.pid > 0 &&
+                                     unit.pid == former_pid_ &&
+                                     clock::since_boot() >= restarted_at_ + last_requests_take;
         // The command may have begun between the end of the owner's etcd and the first start.
         if (!etcd_) read_noted_start();
-        now_ = ask_members();
+        // An etcd that is stopping would let each question wait for its deadline.
+        now_ = facts_.has_restarted && unit.pid == former_pid_ ? Members{} : ask_members();
         const bool is_the_former = facts_.has_restarted && unit.running != unit.configured;
         // A member that refuses this command serves its other clients.
         facts_.own_serves = (now_.own.serves || now_.own.refuses_agents) && !is_the_former;
@@ -249,6 +256,10 @@ class MemberHandover {
             case HandoverStep::restart:
             case HandoverStep::stop:
                 return restart(step);
+            case HandoverStep::end_former_etcd:
+                // It ends etcd at once, and systemd does not count that as a failure of the unit.
+                ::kill(former_pid_, SIGHUP);
+                break;
             case HandoverStep::go_back:
                 cause_ = trouble_.value_or(Failure{{}, "the time is over", "--timeout"});
                 begin(Manager::owner);
@@ -344,6 +355,7 @@ class MemberHandover {
     Result<void> restart(HandoverStep step) {
         held_.clear();
         facts_.has_restarted = true;
+        restarted_at_ = clock::since_boot();
         // An etcd that has outlived its server would keep the data from the next one.
         if (facts_.running == Manager::none && is_server(layout_))
             QUORATE_TRY(machine::end_leftovers(layout_));
@@ -446,6 +458,8 @@ class MemberHandover {
     Members now_;
     std::optional<ClusterRecord> record_;
     Instant deadline_;
+    Instant restarted_at_;
+    pid_t former_pid_ = 0;  // of the unit, before its restart
     std::string shown_;
     std::optional<Failure> trouble_;  // the last one
     std::optional<Failure> cause_;    // why an adoption goes back
@@ -457,7 +471,7 @@ std::vector<std::string> access_words(const agent::OwnersAccess& access) {
     std::vector<std::string> words;
     for (const auto& [option, value] :
          {std::pair("--cacert", access.cacert), std::pair("--cert", access.cert),
-          std::pair("--key", access.key), std::pair("--user", access.user),
+          std::pair("--cert-key", access.key), std::pair("--user", access.user),
           std::pair("--password-file", access.password_file)})
         if (!value.empty()) words.insert(words.end(), {option, value});
     return words;

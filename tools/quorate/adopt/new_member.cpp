@@ -78,7 +78,7 @@ Result<void> check_members_accept(const agent::EtcdKeys& keys,
                                   const std::vector<ReplicaAddress>& members) {
     std::string trouble =
         "no member answers; if they serve, correct the certificates of this unit, "
-        "or --cacert, --cert and --key";
+        "or --cacert, --cert and --cert-key";
     for (const ReplicaAddress& member : members) {
         const auto client = etcd::Client::create(
             {member.client_url, member.peer_url, "", keys.login}, keys.client, keys.peer);

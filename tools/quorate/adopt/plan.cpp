@@ -31,10 +31,9 @@ Result<backup::ServingMember> own_member(const agent::OwnersEtcd& etcd) {
     const std::string url = etcd.client_url();
     auto member = backup::member_at(url, etcd.keys().client, etcd.keys().login);
     if (member || member.error().kind != FailureKind::unavailable) return member;
-    return refused(
-        std::string("does not answer; wait until the member serves") +
-            (etcd.keys().client ? ", or give --cacert, --cert and --key as to etcdctl" : ""),
-        url);
+    return refused(std::string("does not answer; wait until the member serves") +
+                       (etcd.keys().client ? ", or give --cacert, --cert and --cert-key" : ""),
+                   url);
 }
 
 Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember& own) {

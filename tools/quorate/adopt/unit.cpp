@@ -77,7 +77,7 @@ std::string service_of(pid_t pid) {
 
 std::string from_outside(const std::string& access) {
     return "it can still be checked and backed up: quorate check " + access +
-           ", and quorate snapshot follow STORE " + access;
+           ", and quorate backup follow STORE " + access;
 }
 
 tl::unexpected<Failure> managed_by(const std::string& manager, const std::string& where) {
@@ -100,7 +100,8 @@ Result<std::string> unit_of_the_only_etcd() {
         return refused(
             "is a static pod of kubeadm, which rewrites it at each upgrade, so it is not "
             "adopted; " +
-                from_outside("--endpoint https://127.0.0.1:2379 --keys /etc/kubernetes/pki/etcd"),
+                from_outside(
+                    "--endpoint https://127.0.0.1:2379 --cert-dir /etc/kubernetes/pki/etcd"),
             kubeadm_manifest);
     if (present(k3s_data)) return managed_by("k3s", k3s_data);
     std::vector<pid_t> pids;

@@ -127,7 +127,7 @@ void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     add_etcd_access(verb, arguments->access);
     verb.add_option("--data", arguments->data, "data directory of a stopped member")
         .excludes({"--endpoint"});
-    verb.add_option("--snapshot", arguments->snapshot, "snapshot file, not encrypted")
+    verb.add_option("--snapshot-file", arguments->snapshot, "snapshot file, not encrypted")
         .excludes({"--endpoint", "--data"});
 }
 

@@ -157,7 +157,7 @@ void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
         "--endpoint", arguments->endpoint,
         "client URL of an etcd to use instead of this cluster, such as https://db:2379");
     add_etcd_access(verb, arguments->access);
-    verb.add_option("--snapshot", arguments->snapshot,
+    verb.add_option("--snapshot-file", arguments->snapshot,
                     "snapshot file to use instead of this cluster")
         .excludes({"--endpoint"});
 }

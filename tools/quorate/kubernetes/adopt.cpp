@@ -36,7 +36,7 @@ std::string obstacle_in(const FormerRelease& release, const Cluster& cluster) {
     if (!release.controller.empty())
         return "belongs to a " + release.controller +
                ", whose operator would undo the change; back it up from outside with quorate "
-               "snapshot follow";
+               "backup follow";
     if (!release.has_bitnamis_data_directory)
         return "is not from Bitnami's chart, or has its data elsewhere; to copy it, see "
                "docs/migration.md";
@@ -177,8 +177,7 @@ void add_adopt(const Verb& program) {
     const Verb plan =
         adopt.add_verb("plan", "checks the etcd, takes a snapshot, and prints the values to add");
     add_target(plan, *arguments);
-    plan.add_option("--snapshots", arguments->snapshots, "directory for the snapshot")
-        .show_default();
+    plan.add_option("--to", arguments->snapshots, "directory for the snapshot").show_default();
     KubectlLocator().add_format(plan, arguments->format, Formats::of_results);
     plan.runs([arguments] { return plan_adoption_of_pods(*arguments); });
     const Verb undo = adopt.add_verb("undo", "names the helm command that gives the cluster back");

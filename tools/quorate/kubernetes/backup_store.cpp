@@ -43,12 +43,10 @@ bool may_be_in_a_pod(const std::string& place) {
 // nullopt: it is not such a store. Unavailable: the pod that has it does not exist.
 Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::string& place) {
     if (!may_be_in_a_pod(place)) return std::optional<Pod>();
-    const auto config = cluster.get({"configmap", cluster.name() + "-config"});
+    const auto settings = backup_settings_of(cluster);
     const bool names_a_pod = place.starts_with(store::in_pod);
-    if (!config && !names_a_pod) return tl::unexpected(config.error());
-    const agent::BackupSettings backup =
-        agent::parse_backup_settings(text_field(config.value_or(Json()), "/data/backup.json"), {})
-            .value_or(agent::BackupSettings());
+    if (!settings && !names_a_pod) return tl::unexpected(settings.error());
+    const agent::BackupSettings backup = settings.value_or(agent::BackupSettings());
     const bool is_the_backup = directory_of_store(backup.store) == directory_of_store(place);
     if (is_the_backup && !backup.pod.empty()) return pod_of_backup(cluster);
     if (!is_the_backup && !names_a_pod) return std::optional<Pod>();
@@ -77,6 +75,12 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
 }
 
 }  // namespace
+
+Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster) {
+    const Json config = QUORATE_TRY(cluster.get({"configmap", cluster.name() + "-config"}));
+    return agent::parse_backup_settings(text_field(config, "/data/backup.json"), {})
+        .value_or(agent::BackupSettings());
+}
 
 Result<void> reach_store(const Cluster& cluster, const std::string& place) {
     const auto pod = pod_with_store(cluster, place);

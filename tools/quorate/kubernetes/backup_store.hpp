@@ -5,9 +5,13 @@
 #include <optional>
 #include <string>
 
+#include "adapters/config/backup_settings.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
 namespace quorate::cli::kubectl {
+
+// What the chart has made of quorate.backup. Its store is empty if there is no backup.
+Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster);
 
 // If `place` is such a store, this process reads it through that pod from now on.
 Result<void> reach_store(const Cluster& cluster, const std::string& place);

@@ -130,20 +130,15 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
                 row.push_back(std::move(more));
         rows.push_back(std::move(row));
     }
+    if (width == Width::normal)
+        for (const char* title : {"MEMBER-ID", "AUTHORITY"})
+            remove_column(rows, title);
     return render_table(rows);
 }
 
-std::string render_verdict(const Picture& picture, const std::string& growth) {
+std::string render_findings(const Picture& picture, const std::string& growth) {
     const agent::ClusterStatus& status = picture.status;
-    const auto ready = std::ranges::count(status.members, true, &agent::MemberReport::ready);
-    std::string text = text_field(picture.statefulset, "/metadata/name");
-    if (status.phase == agent::Phase::unknown)
-        text += ": no agent answers\n";
-    else
-        text += " is " + word_for(status.phase) + ": " + std::to_string(ready) + " of " +
-                number_or_dash(status.desired) + " ready, epoch " + number_or_dash(status.epoch) +
-                ", record " + number_or_dash(status.record_revision) + "\n";
-    text += render_operation(status);
+    std::string text = render_operation(status);
     text += render_space(status) + growth;
     text += render_backup(status);
     text += render_unresolved(status.members);

@@ -27,10 +27,10 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
 // docs/reference/kubectl.md lists the fields.
 Json json_of(const Picture& picture);
 
-enum class Width { normal, wide };
+enum class Width { normal, wide };  // only the second has ids
 // One line for each replica, with ages as of `now` (seconds since 1970).
 std::string render_replicas(const Picture& picture, Width width, std::int64_t now);
-// The state of the cluster, why it is parked and the next step, and the pods that did not answer.
-std::string render_verdict(const Picture& picture, const std::string& growth = {});
+// What follows that table: the operation, the backup, the pods that did not answer, the problems.
+std::string render_findings(const Picture& picture, const std::string& growth = {});
 
 }  // namespace quorate::cli::kubectl

@@ -13,7 +13,7 @@ namespace {
 struct PolicyArguments : CommonArguments {
     std::string policy;  // "parallel" or "ordered"
     std::string token;   // empty: only the plan
-    std::string wait = "2m";
+    std::string timeout = "2m";
 };
 
 std::string in_kubernetes(const std::string& policy) {
@@ -59,7 +59,7 @@ Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span
 }
 
 Exit policy(const PolicyArguments& arguments) {
-    const auto wait = duration_of("--wait", arguments.wait);
+    const auto wait = duration_of("--timeout", arguments.timeout);
     if (!wait) return Exit::usage;
     const auto cluster = find_for_change(arguments, "policy", *wait);
     if (!cluster) return cluster.error();
@@ -88,7 +88,8 @@ void add_policy(const Verb& program) {
         const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
         add_target(to, *arguments);
         to.add_option("--apply", arguments->token, "token of the plan to carry out");
-        to.add_option("--wait", arguments->wait, "how long to wait for the Kubernetes controllers")
+        to.add_option("--timeout", arguments->timeout,
+                      "how long to wait for the Kubernetes controllers")
             .show_default();
         to.runs([arguments, name] {
             arguments->policy = name;

@@ -22,7 +22,7 @@ constexpr const char* requested_storage = "/spec/resources/requests/storage";
 
 struct ResizeArguments : CommonArguments {
     std::string storage;
-    std::string wait = "10m";
+    std::string timeout = "10m";
 };
 
 Bytes size_at(const Json& claim, const char* path) {
@@ -145,7 +145,7 @@ class Resize {
         });
         if (grown) return Exit::ok;
         return fail(Exit::timed_out,
-                    "the volumes have not grown after " + arguments_.wait +
+                    "the volumes have not grown after " + arguments_.timeout +
                         "; repeat this command to continue, or see why: kubectl describe "
                         "persistentvolumeclaim" +
                         late + cluster_.spoken().flags);
@@ -187,7 +187,7 @@ class Resize {
         if (rolled) return Exit::ok;
         return fail(Exit::timed_out,
                     "the volumes have grown, but the rollout has not ended after " +
-                        arguments_.wait + "; it continues by itself; see " +
+                        arguments_.timeout + "; it continues by itself; see " +
                         cluster_.command("status"));
     }
 
@@ -202,7 +202,7 @@ Exit resize(const ResizeArguments& arguments) {
     if (!size)
         return fail(Exit::usage,
                     "--storage: \"" + arguments.storage + "\" is not a size such as 20Gi");
-    const auto wait = duration_of("--wait", arguments.wait);
+    const auto wait = duration_of("--timeout", arguments.timeout);
     if (!wait) return Exit::usage;
     const auto cluster = find_for_change(arguments, "resize", *wait);
     if (!cluster) return cluster.error();
@@ -218,7 +218,7 @@ void add_resize(const Verb& program) {
     add_target(verb, *arguments);
     verb.add_option("--storage", arguments->storage, "new size of each volume, such as 20Gi")
         .required();
-    verb.add_option("--wait", arguments->wait, "timeout for each step").show_default();
+    verb.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
     verb.runs([arguments] { return resize(*arguments); });
 }
 

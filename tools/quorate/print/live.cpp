@@ -1,38 +1,33 @@
 #include "tools/quorate/print/live.hpp"
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
 
+#include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
+#include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
 namespace {
 
 constexpr auto frame_period = std::chrono::milliseconds(500);
-constexpr std::size_t lines_kept = 50;
+constexpr std::size_t events_kept = 50;
+// Journals grow to 64 MiB. Reading them may take one part in so many of the time.
+constexpr int reading_pause_factor = 20;
 
 constexpr const char* cursor_home = "\x1b[H";
 constexpr const char* clear_to_line_end = "\x1b[K";
 constexpr const char* clear_below = "\x1b[J";
-constexpr const char* other_screen = "\x1b[?1049h\x1b[?25l";
-constexpr const char* first_screen = "\x1b[?25h\x1b[?1049l";
-
-struct Size {
-    std::size_t rows = 24;
-    std::size_t columns = 80;
-};
-Size terminal_size() {
-    winsize size{};
-    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0) return {};
-    return {size.ws_row, size.ws_col};
-}
+// Without a cursor, and a word that is wider than the screen is cut.
+constexpr const char* other_screen = "\x1b[?1049h\x1b[?25l\x1b[?7l";
+constexpr const char* first_screen = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 // Writes a whole frame at once, so that no half-drawn one is visible.
 void put(const std::string& text) {
@@ -44,42 +39,15 @@ void put(const std::string& text) {
     }
 }
 
-// Cuts the line to the width; colour codes have no width.
-std::string cut(const std::string& line, std::size_t columns) {
-    std::string text;
-    std::size_t width = 0;
-    for (std::size_t i = 0; i < line.size(); ++i) {
-        if (line[i] == '\x1b') {
-            const std::size_t end = std::min(line.find('m', i), line.size() - 1);
-            text += line.substr(i, end - i + 1);
-            i = end;
-        } else if ((line[i] & 0xC0) == 0x80) {
-            if (width <= columns) text += line[i];  // the rest of a UTF-8 character
-        } else if (++width <= columns) {
-            text += line[i];
-        }
-    }
-    return text;
-}
-
-std::vector<std::string> split(const std::string& text) {
-    std::vector<std::string> lines;
-    std::size_t begin = 0;
-    while (begin < text.size()) {
-        const std::size_t end = std::min(text.find('\n', begin), text.size());
-        lines.push_back(text.substr(begin, end - begin));
-        begin = end + 1;
-    }
-    return lines;
+void keep_newest(std::vector<LiveEvent>& events) {
+    if (events.size() > events_kept) events.erase(events.begin(), events.end() - events_kept);
 }
 
 }  // namespace
 
-Live::Live(machine::Layout layout) : layout_(std::move(layout)) {
-    terminal_ = ::isatty(STDOUT_FILENO) == 1;
+Live::Live(machine::Layout layout) : layout_(std::move(layout)), events_since_(clock::wall()) {
+    terminal_ = terminal_at(STDOUT_FILENO).has_value();
     const char* plain = std::getenv("NO_COLOR");  // no-color.org: set and not empty
-    const char* kind = std::getenv("TERM");
-    if (kind == nullptr || std::string_view(kind) == "dumb") terminal_ = false;
     colour_ = terminal_ && (plain == nullptr || *plain == '\0');
     if (terminal_) put(other_screen);
     drawer_ = std::thread([this] { draw_until_ended(); });
@@ -98,28 +66,25 @@ Live::~Live() {
     }
     if (!terminal_) return;
     put(first_screen);
-    for (const std::string& line : lines_)
-        put(line + "\n");
+    for (const std::string& line : event_lines())
+        put(Printable().next(line) + "\n");
 }
 
 void Live::print_line(const std::string& line) {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    const Instant at{std::chrono::duration_cast<std::chrono::microseconds>(now).count()};
-    add(render_time(at) + " " + line);
-}
-
-void Live::add(const std::string& line) {
     const std::lock_guard lock(mutex_);
-    if (!terminal_) put(line + "\n");
-    lines_.push_back(line);
-    if (lines_.size() > lines_kept) lines_.pop_front();
+    if (!terminal_) return put(render_time(clock::wall()) + " " + line + "\n");
+    own_events_.push_back({clock::wall(), line});
+    keep_newest(own_events_);
 }
 
 void Live::follow(Follow& self, Ordinal replica) {
     // The reason for the end does not matter: draw_until_ended() connects again to agents that run.
     (void)self.client->follow(self.last, [&](const api::Explained& decision) {
         self.last = decision.seq;
-        if (!decision.reason.empty()) add(render_line(decision, replica));
+        if (decision.reason.empty()) return;
+        has_news_ = true;
+        const std::lock_guard lock(mutex_);
+        if (!terminal_) put(render_line(decision, replica) + "\n");
     });
     self.over = true;
 }
@@ -140,20 +105,34 @@ void Live::follow_those_that_are_there() {
     }
 }
 
-std::string Live::frame(const std::string& status) const {
-    const Size size = terminal_size();
-    std::vector<std::string> lines = split(status);
-    lines.insert(lines.begin(),
-                 "quorate " + layout_.root().string() + "   (Ctrl-C stops, data is kept)");
-    lines.emplace_back();
-    const std::size_t room = size.rows > lines.size() + 1 ? size.rows - lines.size() - 1 : 0;
-    const std::size_t shown = std::min({room, lines_.size(), std::size_t{10}});
-    lines.insert(lines.end(), lines_.end() - static_cast<std::ptrdiff_t>(shown), lines_.end());
-    if (lines.size() + 1 > size.rows) lines.resize(size.rows - 1);
+void Live::read_journals() {
+    const Instant began = clock::since_boot();
+    if (began < next_reading_ || !has_news_.exchange(false)) return;
+    Accounts accounts{events_since_};
+    for (std::uint32_t replica = 0; replica < limits::replicas_max; ++replica)
+        if (const auto journal = layout_.journal(Ordinal{replica}); present(journal))
+            accounts.read(journal);
+    journal_events_ = events_of(accounts.incident());
+    keep_newest(journal_events_);
+    if (journal_events_.size() == events_kept) events_since_ = journal_events_.front().at;
+    next_reading_ = began + (clock::since_boot() - began) * reading_pause_factor;
+}
+
+std::vector<std::string> Live::event_lines() const {
+    std::vector<LiveEvent> all = own_events_;
+    all.insert(all.end(), journal_events_.begin(), journal_events_.end());
+    return render_events(std::move(all));
+}
+
+void Live::draw(const std::string& status) const {
+    const std::string title =
+        "quorate " + layout_.root().string() + "  (Ctrl-C stops, data is kept)";
+    const TerminalSize size = terminal_at(STDOUT_FILENO).value_or(TerminalSize{});
     std::string text = cursor_home;
-    for (const std::string& line : lines)
-        text += cut(Printable().next(line), size.columns) + clear_to_line_end + "\n";
-    return text + clear_below;
+    // Clears first, because after a full line the cursor is still on its last character.
+    for (const std::string& line : render_frame(title, status, event_lines(), size))
+        text += clear_to_line_end + line + "\n";
+    put(text + clear_below);
 }
 
 void Live::draw_until_ended() {
@@ -162,10 +141,13 @@ void Live::draw_until_ended() {
         lock.unlock();
         follow_those_that_are_there();
         std::string status;
-        if (terminal_)
-            status = render_status(cluster_status(layout_), colour_ ? Colour::ansi : Colour::none);
+        if (terminal_) {
+            status = render_status(cluster_status(layout_), colour_ ? Colour::ansi : Colour::none,
+                                   {}, Detail::brief);
+            read_journals();
+        }
         lock.lock();
-        if (terminal_ && !ending_) put(frame(status));
+        if (terminal_ && !ending_) draw(status);
         ending_changed_.wait_for(lock, frame_period, [this] { return ending_; });
     }
 }

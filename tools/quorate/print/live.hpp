@@ -1,11 +1,10 @@
-// The display of `quorate up` while it is attached. On a terminal it shows the members and the last
-// decisions, redrawn in place; otherwise it prints plain lines: decisions, and what the supervisor
-// did. It asks the agents over their sockets like any other verb, and delays nothing.
+// The display of `quorate up` while it is attached. On a terminal it shows the members and what has
+// happened to them, redrawn in place; otherwise it prints plain lines: decisions, and what the
+// supervisor did. It asks the agents and reads their journals like any verb, and delays nothing.
 #pragma once
 
 #include <atomic>
 #include <condition_variable>
-#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -15,6 +14,7 @@
 
 #include "adapters/api/client.hpp"
 #include "adapters/machine/layout.hpp"
+#include "tools/quorate/print/live_frame.hpp"
 
 namespace quorate::cli {
 
@@ -38,8 +38,9 @@ class Live {
     void draw_until_ended();
     void follow_those_that_are_there();
     void follow(Follow& self, Ordinal replica);
-    void add(const std::string& line);
-    std::string frame(const std::string& status) const;
+    void read_journals();
+    std::vector<std::string> event_lines() const;
+    void draw(const std::string& status) const;
 
     machine::Layout layout_;
     bool terminal_ = false;
@@ -47,7 +48,12 @@ class Live {
     std::mutex mutex_;
     std::condition_variable ending_changed_;
     bool ending_ = false;
-    std::deque<std::string> lines_;
+    std::vector<LiveEvent> own_events_;  // of print_line()
+    std::atomic<bool> has_news_ = false;
+    // Only the drawing thread changes these three.
+    std::vector<LiveEvent> journal_events_;
+    Instant events_since_;
+    Instant next_reading_;
     std::map<std::uint32_t, std::unique_ptr<Follow>> follows_;
     std::thread drawer_;
 };

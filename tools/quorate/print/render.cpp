@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/json/text.hpp"
+#include "tools/cli/wrap.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -32,6 +33,12 @@ std::string render_table(const std::vector<Row>& rows) {
     return text;
 }
 
+void remove_column(std::vector<Row>& rows, const std::string& title) {
+    const auto column = std::ranges::find(rows.front(), title) - rows.front().begin();
+    for (Row& row : rows)
+        row.erase(row.begin() + column);
+}
+
 std::string render_time(Instant at) {
     const std::time_t seconds = static_cast<std::time_t>(at.us / 1'000'000);
     std::tm parts{};
@@ -48,7 +55,7 @@ std::string render_line(const api::Explained& decision, Ordinal replica) {
            (decision.reason.empty() ? decision.observation : decision.reason);
 }
 
-std::string render_whole(const api::Explained& decision, Ordinal replica) {
+std::string render_whole(const api::Explained& decision, Ordinal replica, std::size_t columns) {
     std::string text =
         render_time(decision.at) + " replica " + std::to_string(replica.value) +
         (decision.seq == EventSeq{} ? "" : " event " + std::to_string(decision.seq.value)) + "\n";
@@ -59,7 +66,8 @@ std::string render_whole(const api::Explained& decision, Ordinal replica) {
             text += " " + rule;
         text += "\n";
     }
-    if (!decision.reason.empty()) text += "    decided   " + decision.reason + "\n";
+    const std::string label = "    decided   ";
+    if (!decision.reason.empty()) text += wrapped(label, decision.reason, label.size(), columns);
     for (const std::string& command : decision.commands)
         text += "    command   " + command + "\n";
     return text;

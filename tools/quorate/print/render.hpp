@@ -13,13 +13,15 @@ namespace quorate::cli {
 // "14:03:07.120 replica 1 #412 R12: volume is set aside ...": one line.
 std::string render_line(const api::Explained& decision, Ordinal replica);
 
-// The whole decision, on several lines, for `explain`.
-std::string render_whole(const api::Explained& decision, Ordinal replica);
+// The whole decision, on several lines, for `explain`. Its reason is wrapped at `columns`.
+std::string render_whole(const api::Explained& decision, Ordinal replica, std::size_t columns);
 
 nlohmann::json as_json(const api::Explained& decision, Ordinal replica);
 
 // Columns with two spaces between them.
 std::string render_table(const std::vector<std::vector<std::string>>& rows);
+// `title`: a cell of the first row.
+void remove_column(std::vector<std::vector<std::string>>& rows, const std::string& title);
 
 std::string render_time(Instant at);  // local time of day
 

@@ -153,9 +153,8 @@ std::string member_table(const MemberReports& members, bool has_own_names, Detai
         if (has_own_names)
             rows.back().insert(rows.back().begin() + 1, std::to_string(member.ordinal.value));
     }
-    if (detail == Detail::usual)
-        for (std::vector<std::string>& row : rows)
-            row.erase(row.begin() + (has_own_names ? 2 : 1));
+    if (detail != Detail::verbose) remove_column(rows, "MEMBER");
+    if (detail == Detail::brief) remove_column(rows, "CLIENT");
     return render_table(rows);
 }
 
@@ -355,23 +354,25 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     return verdict + service_summary(status) + backup_summary(status.backup) + "\n";
 }
 
+std::string render_ids(const agent::ClusterStatus& status) {
+    return std::string("phase ") + word_for(status.phase) + "   desired " +
+           number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
+           "   record " + number_or_dash(status.record_revision) + "   authority " +
+           number_or_dash(status.authority) + "   lineage " +
+           or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
+}
+
 std::string render_status(const agent::ClusterStatus& status, Colour colour,
                           const std::string& growth, Detail detail) {
     std::string text = render_summary(status, colour);
-    if (detail == Detail::verbose)
-        text += std::string("phase ") + word_for(status.phase) + "   desired " +
-                number_or_dash(status.desired) + "   epoch " + number_or_dash(status.epoch) +
-                "   record " + number_or_dash(status.record_revision) + "   authority " +
-                number_or_dash(status.authority) + "   lineage " +
-                or_dash(status.lineage.value_or(Lineage{}).value) + "\n";
+    if (detail == Detail::verbose) text += render_ids(status);
     text += member_table(status.members, status.prompt.is_on_server, detail);
     text += render_operation(status);
-    text += render_space(status) + growth;
+    text += detail == Detail::brief ? render_forecast(status) : render_space(status) + growth;
     text += render_others(status.other_members);
     text += render_unresolved(status.members);
     text += render_troubles(status);
-    text += render_set_aside(status.members);
-    text += render_backup(status);
+    if (detail != Detail::brief) text += render_set_aside(status.members) + render_backup(status);
     if (const auto& last = status.last_decision; last && detail == Detail::verbose)
         text += "last decision: " + named({last->replica}) + " #" +
                 std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";

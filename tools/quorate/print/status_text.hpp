@@ -9,7 +9,11 @@
 namespace quorate::cli {
 
 enum class Colour { none, ansi };
-enum class Detail { usual, verbose };  // only the second has ids and rule numbers
+enum class Detail {
+    brief,  // for the live view: a table of 80 columns, and only what needs attention
+    usual,
+    verbose,  // with ids and rule numbers
+};
 
 using agent::MemberReports;
 
@@ -17,7 +21,10 @@ using agent::MemberReports;
 // or "healthy" if that is steady and there is no problem.
 std::string render_summary(const agent::ClusterStatus& status, Colour colour);
 
-// That line, a table with one line for each member, the operation, and last the problems.
+// One line for --verbose: phase, epoch, revision of the record, lineage.
+std::string render_ids(const agent::ClusterStatus& status);
+
+// The summary, a table with one line for each member, the operation, and last the problems.
 // `growth`: a line that follows the forecast.
 std::string render_status(const agent::ClusterStatus& status, Colour colour,
                           const std::string& growth = {}, Detail detail = Detail::usual);

@@ -71,10 +71,18 @@ void Progress::show_step(const agent::OperationReport& report) {
     agent::OperationReport shown = report;
     if (clock::since_boot() < quiet_until_) shown.waits_for.clear();
     const std::string line = report.operation.title + ": " + agent::progress_text(shown);
-    if (last_step_.starts_with(line)) return;
-    steps_ << line << std::endl;
-    last_step_ = line;
-    quiet_until_ = clock::since_boot() + quiet_for;
+    if (!last_step_.starts_with(line)) {
+        steps_ << line << std::endl;
+        last_step_ = line;
+        quiet_until_ = clock::since_boot() + quiet_for;
+    }
+    if (report.total > 0) bar_.show(report.operation.title, report.done, report.total);
+}
+
+void Progress::show_readiness(const ClusterStatus& status) {
+    const auto ready = std::ranges::count(status.members, true, &MemberReport::ready);
+    const std::size_t desired = desired_of(status).size();
+    if (desired > 0) bar_.show("replicas that serve", static_cast<std::size_t>(ready), desired);
 }
 
 void Progress::show_problems(const ClusterStatus& status) {
@@ -127,6 +135,8 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         if (const auto* operation = running_operation(*status)) {
             progress.show_step(*operation);
             awaited_operation = operation->operation.id;
+        } else if (awaited.state == "steady") {
+            progress.show_readiness(*status);
         }
         progress.show_problems(*status);
     }

@@ -10,6 +10,7 @@
 #include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/exit.hpp"
+#include "tools/quorate/print/progress_bar.hpp"
 
 namespace quorate::cli {
 
@@ -44,6 +45,8 @@ class Progress {
   public:
     explicit Progress(std::ostream& steps);
     void show_step(const agent::OperationReport& report);
+    // Only on a terminal: a bar of the desired replicas that are ready.
+    void show_readiness(const agent::ClusterStatus& status);
     // To stderr, and only after a few seconds: most problems pass sooner.
     void show_problems(const agent::ClusterStatus& status);
 
@@ -52,6 +55,7 @@ class Progress {
     std::string last_step_;
     Instant quiet_until_;
     std::set<std::string> shown_;
+    ProgressBar bar_;
 };
 
 void print_problems(const agent::ClusterStatus& status);  // to stderr

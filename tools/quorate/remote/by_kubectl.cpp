@@ -17,6 +17,7 @@
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
+#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
 #include "tools/quorate/remote/logs.hpp"
 
@@ -69,7 +70,10 @@ class KubectlLogs final : public Logs {
             });
     }
 
-    std::string causes_outside() const override { return render_verdict(whole_picture(cluster_)); }
+    std::string causes_outside() const override {
+        const kubectl::Picture seen = whole_picture(cluster_);
+        return render_summary(seen.status, Colour::none) + render_findings(seen);
+    }
 
     // A connection that breaks in the middle must leave no file that looks like a journal.
     Result<std::filesystem::path> journal(Ordinal replica,
@@ -117,9 +121,12 @@ Result<ClusterStatus> KubectlRemote::status() {
 Exit KubectlRemote::print_status(const OutputFormat& format) {
     const kubectl::Picture seen = whole_picture(cluster_);
     if (!printed(format, json_of(seen))) {
-        const auto width = format.name == "wide" ? kubectl::Width::wide : kubectl::Width::normal;
-        std::cout << render_replicas(seen, width, std::time(nullptr))
-                  << render_verdict(seen, describe_growth(*this, seen.status)) << std::flush;
+        const bool is_wide = format.name == "wide" || format.is_verbose;
+        const auto width = is_wide ? kubectl::Width::wide : kubectl::Width::normal;
+        std::cout << render_summary(seen.status, Colour::none)
+                  << (is_wide ? render_ids(seen.status) : "")
+                  << render_replicas(seen, width, std::time(nullptr))
+                  << render_findings(seen, describe_growth(*this, seen.status)) << std::flush;
     }
     const auto answers = [](const kubectl::PodReport& pod) { return pod.silent_because.empty(); };
     // A paused cluster has no pods.
@@ -178,17 +185,29 @@ void KubectlLocator::add_options_beside_paths(const Verb& verb) {
 }
 
 void KubectlLocator::add_format(const Verb& verb, OutputFormat& format, Formats formats) const {
-    if (formats == Formats::of_status)
-        verb.add_option("-o,--output", format.name, "json, yaml or wide")
-            .one_of({"json", "wide", "yaml"});
-    else
+    if (formats != Formats::of_status) {
         verb.add_option("-o,--output", format.name, "json or yaml").one_of({"json", "yaml"});
+        return;
+    }
+    verb.add_option("-o,--output", format.name, "json, yaml or wide")
+        .one_of({"json", "wide", "yaml"});
+    verb.add_flag("-v,--verbose", format.is_verbose, "also show ids, sizes and nodes, as -o wide");
 }
 
 FoundRemote KubectlLocator::find() const {
     auto found = kubectl::Cluster::find(arguments_);
     if (!found) return found.error();
     return {std::make_unique<KubectlRemote>(std::move(*found))};
+}
+
+tl::expected<std::string, Exit> KubectlLocator::own_store() const {
+    const auto cluster = kubectl::Cluster::find(arguments_);
+    if (!cluster) return tl::unexpected(cluster.error());
+    const auto backup = backup_settings_of(*cluster);
+    if (!backup) return tl::unexpected(kubectl::print_failure(backup.error()));
+    if (!backup->store.empty()) return backup->store;
+    return tl::unexpected(fail(Exit::usage, "STORE: is missing, and " + cluster->name() +
+                                                " has no quorate.backup.store; name one"));
 }
 
 std::optional<Exit> KubectlLocator::run_at_store(std::vector<std::string> words) const {

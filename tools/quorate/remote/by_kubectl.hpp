@@ -40,16 +40,12 @@ class KubectlRemote final : public Remote {
 // Names a cluster by its StatefulSet and the flags of kubectl.
 class KubectlLocator final : public Locator {
   public:
-    // Whether the person has used any of these options.
-    bool is_given() const { return !arguments_.name.empty() || !arguments_.passed.empty(); }
-
     void add_options(const Verb& verb) override;
     void add_options_beside_paths(const Verb& verb) override;
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override;
-    void rename_call_timeout(const char* option) override { arguments_.timeout_flag = option; }
-    void set_call_timeout(const char* duration) override { arguments_.timeout = duration; }
-    const char* watch_option() const override { return "--wait"; }
+    void set_call_timeout(const char* duration) override { arguments_.request_timeout = duration; }
     FoundRemote find() const override;
+    tl::expected<std::string, Exit> own_store() const override;
     std::optional<Exit> run_at_store(std::vector<std::string> words) const override;
 
   private:

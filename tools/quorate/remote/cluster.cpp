@@ -97,7 +97,7 @@ void add_target_as(const std::string& name, const Verb& verb, CommonArguments& a
             "same as in kubectl");
     verb.add_option("--kubectl", arguments.program,
                     "kubectl binary; default: $KUBECTL, then kubectl from PATH");
-    verb.add_option(arguments.timeout_flag, arguments.timeout, "timeout for each kubectl call")
+    verb.add_option("--request-timeout", arguments.request_timeout, "timeout for each kubectl call")
         .show_default();
 }
 
@@ -122,7 +122,7 @@ Exit print_failure(const Failure& failure) {
 
 tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Among among) {
     Cluster cluster;
-    const auto timeout = duration_of(arguments.timeout_flag, arguments.timeout);
+    const auto timeout = duration_of("--request-timeout", arguments.request_timeout);
     if (!timeout) return tl::unexpected(Exit::usage);
     cluster.timeout_ = *timeout;
     cluster.kubectl_ = {program_of(arguments)};

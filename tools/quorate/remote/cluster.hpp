@@ -25,8 +25,7 @@ using Words = std::vector<std::string>;
 struct CommonArguments {
     std::string name;     // of the StatefulSet; empty: the only one of the namespace
     std::string program;  // kubectl; empty: $KUBECTL, or the one in PATH
-    std::string timeout = "20s";
-    std::string timeout_flag = "--timeout";  // another name, if the verb needs this one
+    std::string request_timeout = "20s";
     std::vector<std::pair<std::string, std::string>> passed;  // flags that kubectl gets as they are
 };
 

@@ -110,18 +110,17 @@ class DirectoryLocator final : public Locator {
         format.name = "text";
         add_output(verb, format.name);
     }
-    const char* watch_option() const override { return "--timeout"; }
 
     FoundRemote find() const override {
         if (auto home = must_be_home(home_at(dir_)); !home) return fail(Exit::usage, home.error());
         return {local_remote(dir_)};
     }
-    Result<std::string> own_store() const override {
-        const auto settings =
-            QUORATE_TRY(agent::read_backup_settings(backup_settings_file(home_at(dir_))));
-        if (settings && !settings->store.empty()) return settings->store;
-        return refused("is missing, and no cluster in " + dir_ + " has had a backup; name one",
-                       "STORE");
+    tl::expected<std::string, Exit> own_store() const override {
+        const auto settings = agent::read_backup_settings(backup_settings_file(home_at(dir_)));
+        if (!settings) return tl::unexpected(fail(Exit::usage, settings.error()));
+        if (*settings && !(*settings)->store.empty()) return (*settings)->store;
+        return tl::unexpected(fail(Exit::usage, "STORE: is missing, and no cluster in " + dir_ +
+                                                    " has had a backup; name one"));
     }
     std::optional<Exit> run_at_store(std::vector<std::string> words) const override {
         use_remembered_variables(home_at(dir_), words.at(1));

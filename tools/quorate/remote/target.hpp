@@ -48,17 +48,12 @@ class Locator {
     // The same for a verb whose subject is a store or a file, and which may need no cluster.
     virtual void add_options_beside_paths(const Verb& verb) = 0;
     virtual void add_format(const Verb& verb, OutputFormat& format, Formats formats) const = 0;
-    // Before add_options(), if there is an option that limits each call: its name and its default.
-    virtual void rename_call_timeout(const char* /*option*/) {}
+    // Before add_options(): the default of --request-timeout, where there is that option.
     virtual void set_call_timeout(const char* /*duration*/) {}
-    // The name that is free for the time to watch an operation: "--timeout" or "--wait".
-    virtual const char* watch_option() const = 0;
 
     virtual FoundRemote find() const = 0;
-    // For a verb that was given no store: that of the cluster's backup, also if it is turned off.
-    virtual Result<std::string> own_store() const {
-        return refused("is missing; name it, such as s3://backups/prod", "STORE");
-    }
+    // For a verb that was given no store: that of the cluster's backup. Otherwise prints why not.
+    virtual tl::expected<std::string, Exit> own_store() const = 0;
     // Runs `quorate snapshot WORDS` where the store is, and returns its exit code. nullopt: this
     // process can use the store now. `words`: the verb, the store, and what follows.
     virtual std::optional<Exit> run_at_store(std::vector<std::string> words) const = 0;

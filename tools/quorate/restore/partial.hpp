@@ -17,7 +17,6 @@ namespace quorate::cli {
 struct PartialRestoreArguments {
     std::optional<KeySelection> selection;  // nullopt: the whole cluster is restored
     bool overwrite = false;
-    bool is_given() const { return selection || overwrite; }
 };
 
 // --key, --prefix, --kube-namespace and --overwrite.

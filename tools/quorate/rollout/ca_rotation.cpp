@@ -22,7 +22,7 @@ const char* title_of_step(CaRollout step) {
 
 std::string command_for(const Remote& target, CaRollout step) {
     return target.command("certificates rotate",
-                          step == CaRollout::begin ? " --authority" : " --authority --finish");
+                          step == CaRollout::begin ? " --ca" : " --ca --finish");
 }
 
 OperationId new_rollout_id(CaRollout step, const pki::Ca& ca) {

@@ -129,7 +129,7 @@ Result<void> start_service(const machine::Layout& layout) {
 Exit leave_as_the_last(const machine::Layout& layout, Span timeout) {
     const auto acceptor = servers::read_acceptor(layout).value_or(std::nullopt);
     if (acceptor && acceptor->accepted && acceptor->accepted->state.servers.size() > 1)
-        return fail(Exit::usage, "--last: the cluster has " +
+        return fail(Exit::usage, "--end-cluster: the cluster has " +
                                      std::to_string(acceptor->accepted->state.servers.size()) +
                                      " servers; leave the option out");
     std::cout << "the cluster ends; its data of "

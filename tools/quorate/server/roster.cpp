@@ -108,7 +108,7 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
         return fail(Exit::usage, "server " + name +
                                      " is the last one, and has the only copy of the "
                                      "data; to end the cluster, run " +
-                                     target.command("server uninstall", " --last"));
+                                     target.command("server uninstall", " --end-cluster"));
     const auto after = reply ? servers::state_after(*reply) : tl::unexpected(reply.error());
     // A server without a member may have stopped before it could answer.
     if (!after && !servers::is_marked_as_removed(layout))
@@ -131,7 +131,7 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
               << servers::tolerance_of(after->desired.size())
               << "\nIt knew the token and the key of Quorate's CA. If others may have it now, run "
               << target.command("token rotate") << " and "
-              << target.command("certificates rotate", " --authority") << std::endl;
+              << target.command("certificates rotate", " --ca") << std::endl;
     return Exit::ok;
 }
 

@@ -206,8 +206,8 @@ void add_access_options(const Verb& verb, agent::OwnersAccess& access) {
                     "CA of etcd's client port; default: the one that the member trusts");
     const Option cert = verb.add_option("--cert", access.cert,
                                         "client certificate for the agents; default: the member's");
-    verb.add_option("--key", access.key, "key of that certificate").needs("--cert");
-    cert.needs("--key");
+    verb.add_option("--cert-key", access.key, "key of that certificate").needs("--cert");
+    cert.needs("--cert-key");
     const Option user = verb.add_option("--user", access.user, "an etcd user with the role root");
     verb.add_option("--password-file", access.password_file, "file with the password of that user")
         .needs("--user");

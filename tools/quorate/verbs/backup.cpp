@@ -142,6 +142,7 @@ void add_backup(const Verb& program) {
         verb.add_verb("disable", "turns the backup off; its settings and snapshots are kept");
     disable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     disable.runs([arguments] { return change_backup(*arguments, {.enabled = false}); });
+    add_backup_follow(verb);
     add_backup_pod_verbs(verb);
 }
 

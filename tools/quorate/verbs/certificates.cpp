@@ -53,11 +53,11 @@ Exit print_certificates(const Remote& target, const CertificateFolder& folder,
                   << target.command("client add NAME");
     else if (folder.ca_stage == "next-is-trusted")
         std::cout << "the CA is being replaced; continue with "
-                  << target.command("certificates rotate", " --authority");
+                  << target.command("certificates rotate", " --ca");
     else
         std::cout << "the CA is being replaced; " << files_for_clients(folder.directory)
                   << "once all clients have restarted with the new files, run: "
-                  << target.command("certificates rotate", " --authority --finish");
+                  << target.command("certificates rotate", " --ca --finish");
     std::cout << std::endl;
     return Exit::ok;
 }
@@ -94,12 +94,12 @@ Exit list_certificates(const CertificatesArguments& arguments) {
 }
 
 Exit rotate(const CertificatesArguments& arguments) {
-    const auto timeout = duration_of(arguments.locator->watch_option(), arguments.step_timeout);
+    const auto timeout = duration_of("--timeout", arguments.step_timeout);
     if (!timeout) return Exit::usage;
     const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
     if (arguments.replaces_ca) {
-        const auto store = target->ca_store("certificates rotate --authority");
+        const auto store = target->ca_store("certificates rotate --ca");
         if (!store) return fail(Exit::usage, store.error());
         const auto step = arguments.finish ? pki::CaRollout::finish : pki::CaRollout::begin;
         return rotate_ca(*target, **store, step, *timeout);
@@ -122,17 +122,14 @@ void add_certificates(const Verb& program, NewLocator new_locator) {
     arguments->add_format(listing);
     listing.runs([arguments] { return list_certificates(*arguments); });
     const Verb rotating = verb.add_verb("rotate", "reissues all certificates with new keys");
-    rotating.add_flag("--authority", arguments->replaces_ca,
+    rotating.add_flag("--ca", arguments->replaces_ca,
                       "adds a new certificate authority (CA) while members keep serving");
     rotating
-        .add_flag(
-            "--finish", arguments->finish,
-            "with --authority: removes the old CA, once clients have restarted with the new files")
-        .needs("--authority");
+        .add_flag("--finish", arguments->finish,
+                  "with --ca: removes the old CA, once clients have restarted with the new files")
+        .needs("--ca");
     arguments->locator->add_options(rotating);
-    rotating
-        .add_option(arguments->locator->watch_option(), arguments->step_timeout,
-                    "how long to watch each step")
+    rotating.add_option("--timeout", arguments->step_timeout, "how long to watch each step")
         .show_default();
     rotating.runs([arguments] { return rotate(*arguments); });
 }

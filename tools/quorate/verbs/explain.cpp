@@ -1,11 +1,15 @@
 // quorate explain: what agents observed and decided, from the journals of a cluster or from one
 // journal.
+#include <unistd.h>
+
 #include <algorithm>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
 
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/print/terminal.hpp"
+#include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
 
@@ -19,8 +23,10 @@ struct ExplainArguments : TargetArguments {
     DecisionQuery query;
 };
 
-// Prints the last ones, oldest first. False: they were printed for a program.
-bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments) {
+// Prints the last ones, oldest first. The main ones come after a summary of their time, for which
+// `read` adds the journals. False: they were printed for a program.
+bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
+                     const std::function<void(Accounts&)>& read) {
     const DecisionQuery& query = arguments.query;
     std::ranges::stable_sort(all, {}, [](const ReplicaDecision& one) { return one.decision.at; });
     if (all.size() > query.count())
@@ -29,9 +35,16 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments) {
     for (const auto& [replica, decision] : all)
         json.push_back(as_json(decision, replica));
     if (printed(arguments.format, json)) return false;
+    const bool are_main = !query.last && !query.event;
+    if (are_main && !all.empty()) {
+        Accounts accounts{all.front().decision.at};
+        read(accounts);
+        std::cout << render_summary(accounts.incident()) << "\n";
+    }
+    const auto terminal = terminal_at(STDOUT_FILENO);  // grep needs whole lines
     for (const auto& [replica, decision] : all)
-        std::cout << render_whole(decision, replica);
-    if (!query.last && !query.event)
+        std::cout << render_whole(decision, replica, terminal ? terminal->columns : SIZE_MAX);
+    if (are_main)
         std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n";
     std::cout << std::flush;
     return true;
@@ -40,7 +53,10 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments) {
 Exit explain_journal(const ExplainArguments& arguments) {
     const auto decisions = read_decisions(arguments.journal, Ordinal{}, arguments.query);
     if (!decisions) return fail(Exit::journal, decisions.error());
-    print_decisions(*decisions, arguments);
+    print_decisions(*decisions, arguments, [&](Accounts& accounts) {
+        accounts.name = arguments.journal;
+        accounts.read(arguments.journal);
+    });
     return Exit::ok;
 }
 
@@ -58,9 +74,14 @@ Exit explain(const ExplainArguments& arguments) {
     const auto replies = logs->decisions(replicas, query);
     if (!replies) return fail(query.event ? Exit::usage : Exit::journal, replies.error());
     ReplicaDecisions all;
-    for (const auto& [replica, answer] : *replies)
-        if (answer) all.insert(all.end(), answer->begin(), answer->end());
-    if (print_decisions(std::move(all), arguments) && !query.event)
+    std::vector<Replica> answered;
+    for (const auto& [replica, answer] : *replies) {
+        if (!answer) continue;
+        all.insert(all.end(), answer->begin(), answer->end());
+        answered.push_back(replica);
+    }
+    const auto fetch = [&](Accounts& accounts) { accounts.fetch(*target, answered); };
+    if (print_decisions(std::move(all), arguments, fetch) && !query.event)
         std::cout << logs->causes_outside() << std::flush;
     for (const auto& [replica, answer] : *replies)
         if (!answer)

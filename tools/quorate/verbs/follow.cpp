@@ -210,10 +210,10 @@ Exit follow(const FollowArguments& arguments) {
 
 }  // namespace
 
-void add_follow(const Verb& snapshot) {
+void add_backup_follow(const Verb& backup) {
     auto arguments = std::make_shared<FollowArguments>();
-    const Verb verb = snapshot.add_verb(
-        "follow", "runs a continuous backup that saves every change within seconds");
+    const Verb verb = backup.add_verb(
+        "follow", "runs a continuous backup in the foreground, also of an etcd without Quorate");
     verb.add_option("store", arguments->store, store_help).required();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     verb.add_option(

@@ -116,7 +116,7 @@ Verb add_journal(const Verb& program) {
     const Verb verb =
         program.add_verb("journal", "inspects a journal, even while its agent is running");
     add_verb_of_path(verb, "list", "prints one line per record", arguments, list_records)
-        .add_option("--from", arguments->from, "first event to show");
+        .add_option("--from-event", arguments->from, "first event to show");
     add_verb_of_path(verb, "verify", "verifies the checksums, order and chaining of the records",
                      arguments, verify_records);
     return verb;
@@ -127,7 +127,7 @@ void add_journal_export(const Verb& journal) {
     const Verb verb = add_verb_of_path(journal, "export", "exports the journal to a single file",
                                        arguments, export_to);
     verb.add_option("file", arguments->file, "output file, or - for stdout").show_default();
-    verb.add_option("--from", arguments->from, "first event that must be replayable");
+    verb.add_option("--from-event", arguments->from, "first event that must be replayable");
 }
 
 void add_journal_download(const Verb& journal, NewLocator new_locator) {

@@ -308,6 +308,7 @@ void add_migrate(const Verb& program) {
         });
 
     add_migrate_back(verb);
+    add_migrate_values(verb);
 }
 
 }  // namespace quorate::cli

@@ -299,7 +299,7 @@ Exit plan_migration(const PlanArguments& arguments) {
 
 Option add_source(const Verb& verb, migration::MigrationSource& source) {
     verb.add_option(
-        "--keys", source.keys,
+        "--cert-dir", source.keys,
         "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
     verb.add_option("--user", source.user, "for an etcd source: a user with the role root");
     verb.add_option("--password-file", source.password_file,

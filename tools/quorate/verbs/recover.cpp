@@ -166,7 +166,8 @@ Verb add_recover(const Verb& program, NewLocator new_locator) {
     arguments->locator->add_options(applied);
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     add_backup_options(applied, *arguments);
-    applied.add_option("--wait", arguments->wait, "how long to watch the restore of a salvage")
+    applied
+        .add_option("--timeout", arguments->timeout, "how long to watch the restore of a salvage")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });
     return verb;

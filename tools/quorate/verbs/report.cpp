@@ -4,20 +4,17 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/replica_name.hpp"
-#include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
-#include "incident/account.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/remote/by_kubectl.hpp"
+#include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/logs.hpp"
+#include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
-#include "tools/quorate/verbs/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -32,31 +29,10 @@ struct ReportArguments {
     std::string file = "incident.html";
 };
 
-// A journal that cannot be read becomes a note: that is common in an incident, and the others still
-// show most of it.
 struct ReportSources {
-    Instant since;
-    std::string name;
-    std::vector<incident::Account> accounts;
-    std::vector<std::string> notes;
+    Accounts accounts;
     std::vector<api::Explained> migration;  // its steps, which have a journal of their own
 };
-
-Result<void> read_account(const fs::path& path, ReportSources& into) {
-    const auto source = open_source(path);
-    if (!source) return tl::unexpected(source.error());
-    const auto owner = parse_replica_name((*source)->owner());
-    if (!owner) return refused("is not the journal of a replica", path);
-    if (std::ranges::count(into.accounts, owner->ordinal, &incident::Account::replica) != 0)
-        return refused("is a second journal of replica " + std::to_string(owner->ordinal.value),
-                       path);
-    const auto whole = WholeJournal::of(**source);
-    if (!whole) return refused(whole.error().what, path);
-    const std::string damage = into.accounts.emplace_back(owner->ordinal, into.since).read(*whole);
-    if (!damage.empty())
-        into.notes.push_back("The journal of " + (*source)->owner() + " ends early: " + damage);
-    return {};
-}
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
 std::vector<fs::path> journals_at(const std::string& path) {
@@ -77,16 +53,16 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
     if (paths.empty()) paths.push_back(arguments.dir.empty() ? default_dir() : arguments.dir);
     for (const std::string& path : paths) {
         if (!present(path))
-            return fail(
-                Exit::usage,
-                path +
-                    ": not found; specify a cluster directory, exported journals, or --namespace");
-        into.name += (into.name.empty() ? "" : ", ") + home_at(path).root().filename().string();
+            return fail(Exit::usage,
+                        path +
+                            ": not found; specify a cluster directory or exported journals, or use "
+                            "kubectl quorate report");
+        std::string& name = into.accounts.name;
+        name += (name.empty() ? "" : ", ") + home_at(path).root().filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
         std::ranges::move(migration_decisions(files), std::back_inserter(into.migration));
         for (const fs::path& one : journals_at(path))
-            if (const auto read = read_account(one, into); !read)
-                into.notes.push_back("Left out: " + text_of(read.error()));
+            into.accounts.read(one);
     }
     return Exit::ok;
 }
@@ -97,28 +73,20 @@ Exit fetch_accounts(const ReportArguments& arguments, ReportSources& into) {
     if (target->replicas().empty())
         return fail(Exit::unreachable,
                     "there are no pods; start them with " + target->command("resume"));
-    const auto logs = target->logs();
-    into.name = logs->title();
-    const Scratch scratch(scratch_path(workplace_of(*target), "report"));
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
-    for (const auto& [replica, name] : target->replicas()) {
-        const auto file = logs->journal(replica, scratch.path() / std::to_string(replica.value));
-        const Result<void> read = file ? read_account(*file, into) : tl::unexpected(file.error());
-        if (!read) into.notes.push_back("Left out: " + name + ": " + read.error().what);
-    }
+    into.accounts.fetch(*target, target->replicas());
     return Exit::ok;
 }
 
-Exit fail_without_events(const ReportSources& sources) {
+Exit fail_without_events(const Accounts& accounts) {
     std::optional<Instant> last;
-    for (const incident::Account& account : sources.accounts)
+    for (const incident::Account& account : accounts.of_replicas)
         last = std::max(last, account.last());
     if (last)
         return fail(Exit::usage, "--since: no events in this period; the last one was at " +
                                      replay::utc(*last) +
                                      "; give a longer duration, or omit --since");
     return fail(Exit::journal, "no journal with events was found" +
-                                   (sources.notes.empty() ? "" : ". " + sources.notes.front()));
+                                   (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
 }
 
 void add_migration_steps(const std::vector<api::Explained>& steps, incident::Incident& into) {
@@ -146,13 +114,11 @@ Exit write_incident(const ReportArguments& arguments,
     if (!arguments.since.empty()) {
         const auto span = duration_of("--since", arguments.since);
         if (!span) return Exit::usage;
-        sources.since = clock::wall() - *span;
+        sources.accounts.since = clock::wall() - *span;
     }
     if (const Exit read = read_accounts(arguments, sources); read != Exit::ok) return read;
-    incident::Incident found = incident::incident_of(sources.accounts);
-    if (found.events == 0) return fail_without_events(sources);
-    found.name = sources.name;
-    found.notes = sources.notes;
+    incident::Incident found = sources.accounts.incident();
+    if (found.events == 0) return fail_without_events(sources.accounts);
     add_migration_steps(sources.migration, found);
     for (const std::string& note : found.notes)
         warn(note);
@@ -165,14 +131,12 @@ Exit write_incident(const ReportArguments& arguments,
     }
     if (auto written = replace_file(fs::absolute(arguments.file, error), page); !written)
         return fail(Exit::failed, written.error());
-    for (const std::string& sentence : incident::summary_of(found))
-        std::cout << sentence << "\n";
-    std::cout << "\nwrote " << arguments.file << "; open it in a browser" << std::endl;
+    std::cout << render_summary(found) << "\nwrote " << arguments.file << "; open it in a browser"
+              << std::endl;
     return Exit::ok;
 }
 
 Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
-    arguments.locator->set_call_timeout(journal_download_timeout);
     const Verb verb =
         program.add_verb("report", "writes an HTML page with a timeline of what happened, and why");
     verb.add_option("--since", arguments.since, "only events newer than this, such as 2h");
@@ -185,34 +149,27 @@ Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
 void add_report(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<ReportArguments>();
     arguments->locator = new_locator();
+    arguments->locator->set_call_timeout(journal_download_timeout);
     const Verb verb = add_report_verb(program, *arguments);
     arguments->locator->add_options(verb);
     verb.runs([arguments] { return write_incident(*arguments, fetch_accounts); });
 }
 
-// With an option of kubectl it does the same as the plugin.
 void add_report_also_of_files(const Verb& program) {
     auto arguments = std::make_shared<ReportArguments>();
-    const auto kubernetes = std::make_shared<KubectlLocator>();
-    arguments->locator = kubernetes;
     const Verb verb = add_report_verb(program, *arguments);
     verb.add_option("paths", arguments->paths,
                     "the directory of a cluster, running or stopped; or exported journals");
     verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
-    kubernetes->add_options_beside_paths(verb);
-    verb.runs([arguments, kubernetes] {
+    verb.runs([arguments] {
+        if (!arguments->paths.empty()) return write_incident(*arguments, read_local_accounts);
         const std::string dir = arguments->dir.empty() ? default_dir() : arguments->dir;
-        if (!kubernetes->is_given() && arguments->paths.empty() && is_installed(home_at(dir)))
+        if (is_installed(home_at(dir)))
             if (auto home = must_be_home(home_at(dir)); !home) return not_running(home.error());
+        if (!is_server(home_at(dir))) return write_incident(*arguments, read_local_accounts);
         // The other journals of a server's cluster are on other machines.
-        if (!kubernetes->is_given() && arguments->paths.empty() && is_server(home_at(dir))) {
-            arguments->locator = locator_of_directory(dir);
-            return write_incident(*arguments, fetch_accounts);
-        }
-        if (!kubernetes->is_given()) return write_incident(*arguments, read_local_accounts);
-        if (arguments->paths.empty() && arguments->dir.empty())
-            return write_incident(*arguments, fetch_accounts);
-        return fail(Exit::usage, "specify either local paths or a cluster in Kubernetes, not both");
+        arguments->locator = locator_of_directory(dir);
+        return write_incident(*arguments, fetch_accounts);
     });
 }
 

@@ -16,6 +16,9 @@
 namespace quorate::cli {
 namespace {
 
+constexpr const char* source_help =
+    "snapshot store or snapshot file; default: the store of the cluster's backup";
+
 struct RestoreArguments : TargetArguments {
     using TargetArguments::TargetArguments;
 
@@ -32,7 +35,7 @@ class RestoreCommand {
     using Action = Exit (RestoreCommand::*)();
 
     static Exit run(RestoreArguments arguments, Action action) {
-        const auto timeout = duration_of(arguments.locator->watch_option(), arguments.timeout);
+        const auto timeout = duration_of("--timeout", arguments.timeout);
         if (!timeout) return Exit::usage;
         const auto moment = moment_of(arguments.moment);
         if (!moment) return fail(Exit::usage, moment.error());
@@ -51,7 +54,7 @@ class RestoreCommand {
     Exit plan() {
         Source named = arguments_.source;
         const auto place = named.place.empty() ? arguments_.locator->own_store() : named.place;
-        if (!place) return fail(Exit::usage, place.error());
+        if (!place) return place.error();
         named.place = *place;
         const auto source = restores_.reach(named);
         if (!source) return target_.print_failure(source.error());
@@ -193,7 +196,7 @@ void add_source_content(const Verb& verb, RestoreArguments& arguments) {
 }
 
 void add_watch_time(const Verb& verb, RestoreArguments& arguments) {
-    verb.add_option(arguments.locator->watch_option(), arguments.timeout,
+    verb.add_option("--timeout", arguments.timeout,
                     "how long to watch; the agents go on after that")
         .show_default();
 }
@@ -220,9 +223,9 @@ void add_restore(const Verb& program, NewLocator new_locator) {
         program.add_verb("restore", "restores a cluster, or some of its keys, from a backup");
     const auto [plan, apply] =
         add_plan_and_apply(verb, arguments, &RestoreCommand::apply_repeated_plan);
+    plan.add_option("source", arguments->source.place, source_help);
+    apply.add_option("source", arguments->source.place, "as printed by plan").required();
     for (const Verb& one : {plan, apply}) {
-        one.add_option("source", arguments->source.place, "snapshot store or snapshot file")
-            .required();
         arguments->locator->add_options(one);
         add_source_content(one, *arguments);
     }
@@ -238,8 +241,7 @@ Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
         "restore", "restores a running cluster, or some of its keys, from a backup");
     const auto [plan, apply] =
         add_plan_and_apply(verb, arguments, &RestoreCommand::apply_kept_plan);
-    plan.add_option("source", arguments->source.place,
-                    "snapshot store or snapshot file; default: the store of the cluster's backup");
+    plan.add_option("source", arguments->source.place, source_help);
     add_source_content(plan, *arguments);
     arguments->locator->add_options(plan);
     arguments->add_format(plan);

@@ -82,7 +82,8 @@ void add_roster_verbs(const Verb& server) {
         verb.add_flag(
             "--alone", arguments->is_alone,
             "do not ask the other servers; they count this one until it is removed there");
-    uninstall.add_flag("--last", arguments->is_last, "this is the last server; end the cluster")
+    uninstall
+        .add_flag("--end-cluster", arguments->is_last, "this is the last server; end the cluster")
         .excludes({"--alone"});
     for (const Verb& verb : {remove, leave, uninstall})
         verb.add_option("--timeout", arguments->timeout, "how long to watch").show_default();

@@ -28,8 +28,8 @@ Exit simulate(std::vector<std::string> words) {
         return fail(Exit::failed, std::string(simulator) +
                                       ": cannot be run: " + std::generic_category().message(errno));
     return fail(Exit::usage, beside.string() +
-                                 ": the simulator is not installed here or in PATH; in a checkout, "
-                                 "build it: ninja -C build tools/quorate/quorate-sim");
+                                 ": the simulator is not installed here or in PATH; install the "
+                                 "package quorate-sim, or use tools/sim in a checkout");
 }
 
 }  // namespace

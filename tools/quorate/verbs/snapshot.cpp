@@ -274,7 +274,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
                           const std::function<Words(const SnapshotArguments&)>& words) {
         one.runs([arguments, locator, here, words] {
             const auto store = arguments->store.empty() ? locator->own_store() : arguments->store;
-            if (!store) return fail(Exit::usage, store.error());
+            if (!store) return store.error();
             arguments->store = *store;
             const auto there = locator->run_at_store(words(*arguments));
             return there ? *there : here(*arguments);
@@ -347,7 +347,6 @@ void add_snapshot(const Verb& program, NewLocator new_locator) {
 void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     const Verb verb = program.add_verb("snapshot", snapshot_help);
     add_create_also_of_any_etcd(verb, new_locator);
-    add_follow(verb);
     add_store_verbs(verb, new_locator());
 }
 

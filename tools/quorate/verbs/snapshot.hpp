@@ -11,6 +11,5 @@ inline constexpr const char* store_help =
 
 void add_create(const Verb& snapshot, NewLocator new_locator);
 void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator);
-void add_follow(const Verb& snapshot);
 
 }  // namespace quorate::cli

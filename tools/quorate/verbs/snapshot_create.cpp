@@ -98,7 +98,10 @@ Exit create_snapshot(const CreateArguments& arguments, const std::filesystem::pa
     return Exit::ok;
 }
 
-Exit create_from_cluster(const CreateArguments& arguments) {
+Exit create_from_cluster(CreateArguments arguments) {
+    const auto store = arguments.store.empty() ? arguments.locator->own_store() : arguments.store;
+    if (!store) return store.error();
+    arguments.store = *store;
     std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
     if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
     for (const std::string& key : arguments.public_keys)
@@ -112,6 +115,8 @@ Exit create_from_cluster(const CreateArguments& arguments) {
 
 Exit create_from_any_etcd(const CreateArguments& arguments) {
     if (arguments.endpoint.empty() && arguments.data.empty()) return create_from_cluster(arguments);
+    if (arguments.store.empty())
+        return fail(Exit::usage, "STORE: is missing; name one, such as file:///var/backups/etcd");
     std::error_code error;
     const std::filesystem::path workplace = std::filesystem::temp_directory_path(error);
     const Scratch scratch(scratch_path(workplace, "snapshot"));
@@ -128,7 +133,7 @@ Exit create_from_any_etcd(const CreateArguments& arguments) {
 void add_create(const Verb& snapshot, NewLocator new_locator) {
     auto arguments = std::make_shared<CreateArguments>(new_locator);
     const Verb verb = snapshot.add_verb("create", "takes a snapshot from a ready pod");
-    verb.add_option("store", arguments->store, store_help).required();
+    verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
     add_new_snapshot(verb, *arguments);
     verb.runs([arguments] { return create_from_cluster(*arguments); });
@@ -137,7 +142,7 @@ void add_create(const Verb& snapshot, NewLocator new_locator) {
 void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
     auto arguments = std::make_shared<CreateArguments>(new_locator);
     const Verb verb = snapshot.add_verb("create", "takes a snapshot from a serving member");
-    verb.add_option("store", arguments->store, store_help).required();
+    verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
     verb.add_option(
         "--endpoint", arguments->endpoint,

@@ -35,7 +35,7 @@ void add_journal_download(const Verb& journal, NewLocator new_locator);
 
 // These need no cluster.
 void add_replay(const Verb& program);
-void add_config(const Verb& program);
+void add_migrate_values(const Verb& migrate);
 void add_sim(const Verb& program);
 void add_version(const Verb& program);
 
@@ -47,6 +47,7 @@ void add_token(const Verb& program);
 void add_down(const Verb& program);
 void add_scale(const Verb& program);
 void add_set_aside(const Verb& program);
+void add_backup_follow(const Verb& backup);
 void add_backup_pod_verbs(const Verb& backup);  // below `backup`
 void add_backup(const Verb& program);
 void add_migrate(const Verb& program);

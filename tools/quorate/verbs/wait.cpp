@@ -42,7 +42,6 @@ void add_wait(const Verb& program, NewLocator new_locator) {
                     "also wait until the desired replica count has this value");
     verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
         .show_default();
-    arguments->locator->rename_call_timeout("--request-timeout");
     arguments->locator->add_options(verb);
     verb.runs([arguments] { return wait(*arguments); });
 }

@@ -1,4 +1,4 @@
-// quorate config convert: a values file of vCluster 0.19 or older in today's syntax.
+// quorate migrate values: a values file of vCluster 0.19 or older in today's syntax.
 #include <iostream>
 
 #include "adapters/config/vcluster/former.hpp"
@@ -6,10 +6,9 @@
 
 namespace quorate::cli {
 
-void add_config(const Verb& program) {
-    const Verb verb = program.add_verb("config", "works with values files of the Helm chart");
-    const Verb convert = verb.add_verb(
-        "convert", "converts a values file of vCluster 0.19 or older to the current syntax");
+void add_migrate_values(const Verb& migrate) {
+    const Verb convert = migrate.add_verb(
+        "values", "converts a values file of vCluster 0.19 or older to the current syntax");
     auto file = std::make_shared<std::string>();
     convert.add_option("file", *file, "values file for the old chart").required();
     convert.runs([file] {
