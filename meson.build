@@ -9,6 +9,11 @@ add_project_arguments(compiler.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast',
   '-g1'), language: 'cpp')
 
+# On arm64 the compiler would fuse a multiplication and an addition, and so round otherwise than on amd64.
+if host_machine.cpu_family() == 'aarch64'
+  add_project_arguments('-ffp-contract=off', language: 'cpp')
+endif
+
 # Files that are compiled together are included by absolute path. Without this, __FILE__ would put the folder of the
 # checkout into the program, and a second checkout could not use the compiler cache of the first.
 add_project_arguments('-fmacro-prefix-map=@0@/='.format(meson.project_build_root()), language: 'cpp')
@@ -72,4 +77,6 @@ if get_option('product')
   subdir('incident')
   subdir('tools')
 endif
-subdir('tests')
+if not meson.is_cross_build()
+  subdir('tests')
+endif

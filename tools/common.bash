@@ -3,6 +3,9 @@
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
+# Outside of the checkout and shared by all checkouts of this user.
+cache=${QUORATE_CACHE:-${XDG_CACHE_HOME:-${HOME-}/.cache}/quorate}
+
 # A clone in another folder can use the compiler cache of an earlier one: paths below the checkout are not
 # part of the key.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1

@@ -4,9 +4,6 @@
 
 modules_need_go=26
 
-# Outside of the checkout and shared by all checkouts of this user.
-cache=${QUORATE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quorate}
-
 is_new_enough() {
     local version
     version=$(GOTOOLCHAIN=local "$1" env GOVERSION 2>/dev/null) || return 1

@@ -5,9 +5,9 @@ test('up', python, args: [files('up_test.py'), source_root], env: quiet, suite: 
 test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('etcd-chart', python, args: [files('etcd_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
-test('release', python, args: [files('release_test.py'), source_root, quorate], depends: quorate,
+test('release', python, args: [files('release_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: 'deploy', timeout: 600)
-test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: quorate,
+test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 1500)
-test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: quorate,
+test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 3000)

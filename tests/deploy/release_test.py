@@ -83,7 +83,7 @@ class Release(unittest.TestCase):
         self.assertEqual(self.file("SHA256SUMS").read_text(), (self.path / "two/SHA256SUMS").read_text())
 
     def test_packed_files_do_not_carry_the_time_of_the_run(self):
-        listed = run("dpkg-deb", "--contents", self.file("*.deb")) + run("tar", "-tvf", self.file("quorate-*.tgz"))
+        listed = run("dpkg-deb", "--contents", self.file("quorate_*.deb")) + run("tar", "-tvf", self.file("quorate-*.tgz"))
         self.assertNotIn(time.strftime(" %Y-%m-%d "), listed)
 
     def test_every_file_has_a_checksum(self):
@@ -105,7 +105,7 @@ class Release(unittest.TestCase):
     def test_the_readme_names_every_file(self):
         architecture = run("dpkg", "--print-architecture").strip()
         for name in os.listdir(self.path / "one"):
-            self.assertIn(name.replace(architecture, "amd64"), (ROOT / "README.md").read_text())
+            self.assertIn(name.replace(architecture, "amd64").replace("aarch64", "x86_64"), (ROOT / "README.md").read_text())
 
     def test_the_archive_runs_a_cluster_without_libraries_of_the_system(self):
         self.unpack("quorate-*-linux-*.tar.gz")
@@ -113,12 +113,12 @@ class Release(unittest.TestCase):
         self.assertEqual({library.parent for library in libraries}, {self.tree / "lib"})
 
     def test_the_package_runs_a_cluster(self):
-        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        run("dpkg-deb", "--extract", self.file("quorate_*.deb"), self.tree)
         libraries = self.run_cluster(self.tree / "usr/bin/quorate")
         self.assertLessEqual(set(self.tree.glob("usr/lib/quorate/lib*")), libraries)
 
     def test_the_package_prefers_its_etcd_and_has_the_other_release(self):
-        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        run("dpkg-deb", "--extract", self.file("quorate_*.deb"), self.tree)
         for words, release in (((), ETCD), (("--etcd", "3.5"), "3.5.")):
             place = ("--dir", self.here / release)
             printed = run(self.tree / "usr/bin/quorate", "up", "--detach", "--replicas", "0", *words, *place,
@@ -127,11 +127,28 @@ class Release(unittest.TestCase):
             self.assertIn("using etcd " + release, printed)
 
     def test_the_package_depends_only_on_what_debian_12_and_13_both_have(self):
-        depends = run("dpkg-deb", "--field", self.file("*.deb"), "Depends")
+        depends = run("dpkg-deb", "--field", self.file("quorate_*.deb"), "Depends")
         self.assertCountEqual([one.split()[0] for one in depends.split(",")],
                               ["libbz2-1.0", "libc6", "libcurl4", "libexpat1", "libgcc-s1", "liblz4-1", "libmariadb3",
                                "libpq5", "libsnappy1v5", "libssl3", "libstdc++6", "libzstd1", "zlib1g"],
                               "run tools/try-release for both before you change this list")
+
+    def test_the_rpm_package_passes_rpmlint(self):
+        run("rpmlint", "--rpmlintrc", ROOT / "deploy/release/rpmlintrc", self.file("*.rpm"))
+
+    def test_the_rpm_package_runs_on_a_system_that_has_nothing(self):
+        if os.geteuid() != 0:
+            self.skipTest("chroot needs root")
+        run("rpm", "--root", self.tree, "--install", "--nodeps", "--noscripts", self.file("*.rpm"))
+        # The loader finds $ORIGIN through /proc.
+        (self.tree / "proc").mkdir()
+        self.assertRegex(run("unshare", "--mount", "--pid", "--fork", f"--mount-proc={self.tree}/proc",
+                             "chroot", self.tree, "/usr/bin/quorate", "version"), r"^quorate \d")
+
+    def test_quorate_finds_the_simulator_of_its_package(self):
+        for package in ("quorate_*.deb", "quorate-sim_*.deb"):
+            run("dpkg-deb", "--extract", self.file(package), self.tree)
+        self.assertRegex(run("quorate", "sim", "run", env={"PATH": self.tree / "usr/bin"}), "^PASS")
 
     def test_the_plugin_works_through_a_link(self):
         self.unpack("kubectl-quorate-*.tar.gz")
@@ -139,7 +156,7 @@ class Release(unittest.TestCase):
         self.assertIn("Usage: kubectl quorate", run(self.here / "kubectl-quorate", "--help"))
 
     def test_the_package_has_manual_pages_and_completion(self):
-        run("dpkg-deb", "--extract", self.file("*.deb"), self.tree)
+        run("dpkg-deb", "--extract", self.file("quorate_*.deb"), self.tree)
         share = self.tree / "usr/share"
         self.assertIn(".TH kubectl-quorate 1", run("zcat", share / "man/man1/kubectl-quorate.1.gz"))
         self.assertIn("#compdef quorate", (share / "zsh/vendor-completions/_quorate").read_text())

@@ -275,7 +275,7 @@ class InstalledServers(WithMachines):
         self.a.must("quorate snapshot create file:///srv/store")
         self.etcdctl("put greeting overwritten")
         self.b.must("quorate set quota=3GiB")
-        self.c.must("quorate certificates rotate --authority")
+        self.c.must("quorate certificates rotate --ca")
         token = token_in(self.a.must("quorate restore plan file:///srv/store"))
         self.a.must(f"quorate restore apply --token {token}")
         self.await_voters("abc")
@@ -352,7 +352,7 @@ def main():
     make_network()
     with tempfile.TemporaryDirectory() as release:
         run(ROOT / "tools/release", "--build", BUILD, "--etcd", etcd, release)
-        (PACKAGE,) = pathlib.Path(release).glob("*.deb")
+        (PACKAGE,) = pathlib.Path(release).glob("quorate_*.deb")
         unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[3:]])
 
 
