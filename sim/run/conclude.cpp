@@ -287,6 +287,8 @@ Conclusion conclude(World& world, Operator person) {
     // Until all members are adopted, their owner repairs them.
     if (world.owner.has_members() && !world.owner.obstacle().empty())
         return {Ending::parked, "the adoption cannot go on: " + world.owner.obstacle(), after()};
+    if (world.owner.has_members() && needed_voter_has_another_history(world, false))
+        return {Ending::parked, "the adoption cannot go on: a voter has another history", after()};
     const auto parked = world.parked();
     std::string what;
     // Two clusters were founded, and no agent could know of both: a person chooses.
