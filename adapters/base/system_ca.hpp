@@ -2,7 +2,9 @@
 // libcurl to systems that keep it elsewhere.
 #pragma once
 
-#include "adapters/base/files.hpp"
+#include <unistd.h>
+
+#include <initializer_list>
 
 namespace quorate {
 
@@ -12,7 +14,7 @@ inline const char* system_ca_file() {
     constexpr const char* red_hat = "/etc/pki/tls/certs/ca-bundle.crt";
     constexpr const char* suse = "/etc/ssl/ca-bundle.pem";
     for (const char* file : {debian, red_hat, suse})
-        if (present(file)) return file;
+        if (::access(file, F_OK) == 0) return file;
     return debian;
 }
 
