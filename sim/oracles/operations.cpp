@@ -29,6 +29,8 @@ void OperationChecks::stopping(std::uint8_t o) {
     const bool repeats = stopping_[o] == world_.cluster.process(o).incarnation + 1;
     stopping_[o] = world_.cluster.process(o).incarnation + 1;
     stopped_at_[o] = now;
+    stopped_without_record_[o] =
+        facts.record_unwritten && facts.record && facts.record->turn != Ordinal{o};
     const Instant since = world_.oracles.serves_since(o);
     // A member whose certificate has expired serves no client, and no peer reaches it. That it is
     // valid again, its agent learns by a probe.
@@ -50,7 +52,11 @@ void OperationChecks::stopping(std::uint8_t o) {
         ++voters;
         const bool lives = world_.cluster.serves(view.ordinal) ||
                            world_.oracles.served_at(view.ordinal) + unknowable > now;
-        if (view.ordinal != o && lives && !(has_turns && is_about_to_stop(view.ordinal))) ++others;
+        // An agent that is cut off from the record stops by its probes alone (Y08). The others
+        // learn of that as of a failure.
+        const bool is_known_to_stop =
+            has_turns && !stopped_without_record_[view.ordinal] && is_about_to_stop(view.ordinal);
+        if (view.ordinal != o && lives && !is_known_to_stop) ++others;
     }
     const bool surprised = world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > now;
     // An agent whose clock stood still takes an old probe for a new one.

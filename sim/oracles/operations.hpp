@@ -31,6 +31,7 @@ class OperationChecks : private PartOfOracles {
     // The incarnation of each etcd whose planned stop was decided, plus one.
     std::array<std::uint64_t, Network::size> stopping_{};
     std::array<Instant, Network::size> stopped_at_{};
+    std::array<bool, Network::size> stopped_without_record_{};
     bool record_was_changed_ = false;
 };
 
