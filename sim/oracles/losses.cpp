@@ -169,8 +169,9 @@ void Oracles::rebuilt(std::uint8_t o) {
     const bool taken_back = record && known && !record->rebuild && record->epoch == known->epoch &&
                             record->revision >= known->revision;
     if (!taken_back) {
-        if (known && !unrecorded_rebuild_)
-            unrecorded_rebuild_ = {o, known->epoch, known->revision, last_voters_};
+        if (known && known->rebuild && !unrecorded_rebuild_)
+            unrecorded_rebuild_ = {o, known->epoch, known->revision, known->rebuild->position,
+                                   last_voters_};
         last_voters_ = {o};
         return;
     }
@@ -197,12 +198,18 @@ bool Oracles::record_reveals_loss(std::uint8_t o) const {
            identity->nonce != entry->nonce_next;
 }
 
-// The order may also be taken back after the volume was rebuilt, before the new epoch is recorded.
+// A replica that holds more may also take the order back after the volume was rebuilt, before the
+// new epoch is recorded.
 void Oracles::note_end_of_rebuild(const ClusterRecord& record) {
     if (!unrecorded_rebuild_ || (record.rebuild && record.epoch == unrecorded_rebuild_->from))
         return;
     const UnrecordedRebuild rebuild = *std::exchange(unrecorded_rebuild_, std::nullopt);
     if (record.epoch != rebuild.from || record.revision <= rebuild.ordered) return;
+    const auto holds_more = [&](std::uint8_t voter) {
+        const EtcdData* data = world_.cluster.data(voter);
+        return voter != rebuild.survivor && data != nullptr && rebuild.approved < data->last();
+    };
+    if (std::ranges::none_of(rebuild.former_voters, holds_more)) return;
     last_voters_ = rebuild.former_voters;
     rebuilt_in_vain_at_ = world_.kernel.now;
     losing(rebuild.survivor);

@@ -223,6 +223,7 @@ class Oracles : private PartOfWorld {
         std::uint8_t survivor = 0;
         Epoch from;
         RecordRevision ordered;
+        LogPosition approved;
         std::vector<std::uint8_t> former_voters;
     };
     std::optional<UnrecordedRebuild> unrecorded_rebuild_;

@@ -148,7 +148,7 @@ class Release(unittest.TestCase):
     def test_quorate_finds_the_simulator_of_its_package(self):
         for package in ("quorate_*.deb", "quorate-sim_*.deb"):
             run("dpkg-deb", "--extract", self.file(package), self.tree)
-        self.assertRegex(run("quorate", "sim", "run", env={"PATH": self.tree / "usr/bin"}), "^PASS")
+        self.assertRegex(run("quorate", "sim", "run", env={"PATH": f"{self.tree}/usr/bin"}), "^PASS")
 
     def test_the_plugin_works_through_a_link(self):
         self.unpack("kubectl-quorate-*.tar.gz")

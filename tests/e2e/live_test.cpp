@@ -31,12 +31,12 @@ Cluster::Words on_a_terminal(const Cluster::Words& up) {
     return {"script", "--quiet", "--flush", "--return", "--command", command, "/dev/null"};
 }
 
-TEST_F(LiveView, DrawsMembersAndDecisionsInPlaceOnATerminal) {
+TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
     form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = on_a_terminal});
     const std::string other_screen = "\x1b[?1049h";
     const std::string first_screen = "\x1b[?1049l";
     await_said("leader");
-    await_said("writes the state of the");
+    await_said("start etcd on replica 0");
     EXPECT_EQ(cluster().said().rfind(other_screen), cluster().said().find(other_screen));
     EXPECT_EQ(cluster().said().find("\x1b[2J"), std::string::npos) << "a cleared screen flickers";
     EXPECT_EQ(cluster().said().find(first_screen), std::string::npos);

@@ -468,7 +468,7 @@ TEST_F(Kubectl, PauseStopsAllReplicasAndResumeStartsAsMany) {
     const Words ids = cluster().member_ids(3);
     must_quorate({"pause", "q"});
     cluster().await_no_pods();
-    EXPECT_TRUE(has(must_quorate({"status", "q"}), "q is paused"));
+    EXPECT_TRUE(has(must_quorate({"status", "q"}), "paused: members and data are kept"));
     EXPECT_EQ(cluster().record().replicas.size(), 3U) << "no member was removed";
     must_quorate({"resume", "q"});
     must_quorate({"wait", "q", "--for", "steady", "--replicas", "3", "--timeout", "170s"});

@@ -120,7 +120,7 @@ TEST_F(KubectlQuorate, TheOnlyOneNeedsNoNameAndOneOfTwoDoes) {
     make_statefulset("store", "etcd");  // the chart's separate etcd does not belong to Quorate
     const Ran only = quorate({"status"});
     EXPECT_EQ(only.status, unreachable) << only.err;
-    EXPECT_THAT(only.out, AllOf(HasSubstr("one: no agent answers"),
+    EXPECT_THAT(only.out, AllOf(HasSubstr("unknown: no agent answers"),
                                 HasSubstr("one-2 does not answer: the pod does not exist")));
     make_statefulset("two");
     const Ran which = quorate({"status"});
@@ -178,7 +178,7 @@ TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
     EXPECT_EQ(statefulset("one")["spec"]["replicas"], 0);
     const Ran paused = quorate({"status"});
     EXPECT_EQ(paused.status, 0) << "no agent is meant to answer: " << paused.err;
-    EXPECT_THAT(paused.out, HasSubstr("one is paused"));
+    EXPECT_THAT(paused.out, HasSubstr("paused: members and data are kept"));
     EXPECT_EQ(quorate({"pause", "one"}).status, 0) << "again is no error";
     EXPECT_EQ(quorate({"resume", "one"}).status, 0);
     EXPECT_EQ(statefulset("one")["spec"]["replicas"], 3);

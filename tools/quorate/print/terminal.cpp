@@ -3,6 +3,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <cstdlib>
 #include <string_view>
 
@@ -16,6 +17,11 @@ std::optional<TerminalSize> terminal_at(int descriptor) {
     if (::ioctl(descriptor, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0)
         return TerminalSize{};
     return TerminalSize{size.ws_row, size.ws_col};
+}
+
+std::size_t output_columns() {
+    const auto terminal = terminal_at(STDOUT_FILENO);
+    return terminal ? terminal->columns : SIZE_MAX;
 }
 
 }  // namespace quorate::cli

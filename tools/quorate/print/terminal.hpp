@@ -13,4 +13,7 @@ struct TerminalSize {
 // nullopt: this file descriptor is no terminal, or one that cannot move its cursor.
 std::optional<TerminalSize> terminal_at(int descriptor);
 
+// Where to wrap what goes to stdout. Without a terminal there is no limit: grep needs whole lines.
+std::size_t output_columns();
+
 }  // namespace quorate::cli

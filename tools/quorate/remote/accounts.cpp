@@ -58,10 +58,10 @@ incident::Incident Accounts::incident() const {
     return found;
 }
 
-std::string render_summary(const incident::Incident& incident) {
+std::string render_summary(const incident::Incident& incident, std::size_t columns) {
     std::string text;
     for (const std::string& sentence : incident::summary_of(incident))
-        text += wrapped("", sentence, 2, terminal_width);
+        text += wrapped("", sentence, 2, columns);
     return text;
 }
 

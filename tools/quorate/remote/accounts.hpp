@@ -26,7 +26,7 @@ struct Accounts {
     incident::Incident incident() const;
 };
 
-// The page's five sentences, each a paragraph of 80 columns.
-std::string render_summary(const incident::Incident& incident);
+// The page's five sentences, each a paragraph.
+std::string render_summary(const incident::Incident& incident, std::size_t columns);
 
 }  // namespace quorate::cli

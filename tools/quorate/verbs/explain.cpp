@@ -1,7 +1,5 @@
 // quorate explain: what agents observed and decided, from the journals of a cluster or from one
 // journal.
-#include <unistd.h>
-
 #include <algorithm>
 #include <iostream>
 
@@ -39,11 +37,10 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
     if (are_main && !all.empty()) {
         Accounts accounts{all.front().decision.at};
         read(accounts);
-        std::cout << render_summary(accounts.incident()) << "\n";
+        std::cout << render_summary(accounts.incident(), output_columns()) << "\n";
     }
-    const auto terminal = terminal_at(STDOUT_FILENO);  // grep needs whole lines
     for (const auto& [replica, decision] : all)
-        std::cout << render_whole(decision, replica, terminal ? terminal->columns : SIZE_MAX);
+        std::cout << render_whole(decision, replica, output_columns());
     if (are_main)
         std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n";
     std::cout << std::flush;

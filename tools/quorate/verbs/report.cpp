@@ -10,6 +10,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/logs.hpp"
@@ -131,8 +132,8 @@ Exit write_incident(const ReportArguments& arguments,
     }
     if (auto written = replace_file(fs::absolute(arguments.file, error), page); !written)
         return fail(Exit::failed, written.error());
-    std::cout << render_summary(found) << "\nwrote " << arguments.file << "; open it in a browser"
-              << std::endl;
+    std::cout << render_summary(found, output_columns()) << "\nwrote " << arguments.file
+              << "; open it in a browser" << std::endl;
     return Exit::ok;
 }
 
