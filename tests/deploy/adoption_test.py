@@ -188,6 +188,7 @@ class Shapes(WithOwnersEtcd):
         self.start_etcd("3.7", lambda one: (as_flags(self.options_of(one)), {}))
         self.start_client()
         for _ in range(2):
+            self.await_a_write()  # only a client that is connected makes etcd wait
             printed = self.adopt()
             self.assertIn("only waits for watches; ends it", printed)
             self.assertIn("1 of 1", printed)
