@@ -154,6 +154,8 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
     if (!value_of(progress, config.extra_arguments) &&
         !value_of("experimental-" + progress, config.extra_arguments))
         arguments.push_back(dashes + progress + "=5s");
+    // Later releases do this by default (docs/etcd-facts.md#pre-vote).
+    if (config.etcd_version < Version{3, 5, 0}) arguments.emplace_back("--pre-vote=true");
     arguments.insert(arguments.end(), start.flags.begin(), start.flags.end());
     arguments.insert(arguments.end(), config.extra_arguments.begin(), config.extra_arguments.end());
     return arguments;

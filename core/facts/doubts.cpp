@@ -105,6 +105,9 @@ std::optional<ContentFound> own_finding(const State& state, Instant now) {
 void take_finding(const Facts& facts, PeerFact& known, const std::optional<ContentFound>& reported,
                   Instant now) {
     if (!reported) return;
+    // A sender that goes back to an earlier epoch takes back nothing that it found in this one.
+    const ContentFound* current = finding_of(known, facts);
+    if (current != nullptr && reported->epoch < current->epoch) return;
     const std::vector<MemberId> left = kept_in_doubt(facts, known, *reported);
     // A result that is reported again keeps the instant of its comparison. A later comparison of
     // the same agent is never placed before its last one, even if a clock jumped meanwhile.

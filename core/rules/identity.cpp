@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.hpp"
+#include "core/base/limits.hpp"
 
 namespace quorate {
 namespace {
@@ -12,9 +13,17 @@ bool nonce_is_ours(const ReplicaEntry& entry, Nonce nonce) {
     return nonce == entry.nonce || nonce == entry.nonce_next;
 }
 
+// The volume may have forgotten the start that the record confirms, or the record confirms none.
+bool start_may_be_forgotten(const ReplicaEntry& entry, const VolumeIdentity& identity) {
+    return entry.nonce.value == 0 || identity.former.size() >= limits::former_nonces_max;
+}
+
+// That this agent stamped the volume shows only that it passed against the record of that moment.
+// That record may have gone back together with the volume, and the newer one may be here by now.
 bool nonce_is_ours(const VolumeFacts& facts, const ReplicaEntry& entry) {
     const VolumeIdentity& identity = *facts.disk.identity;
-    if (identity.nonce.value != 0 && identity.nonce == facts.stamped) return true;
+    const bool is_stamped = identity.nonce.value != 0 && identity.nonce == facts.stamped;
+    if (is_stamped && start_may_be_forgotten(entry, identity)) return true;
     return nonce_is_ours(entry, identity.nonce) || record_is_before_start(facts.record, identity);
 }
 

@@ -34,7 +34,7 @@ struct VolumeFacts {
     const DiskReport& disk;
     const ClusterRecord& record;
     LogPosition remembered = {};  // how far this log reached, as other agents remember
-    Nonce stamped = {};           // by this life of the agent, so it is current
+    Nonce stamped = {};           // by this life of the agent
 };
 
 // The store went back to a record from before this volume's last start. Either the record has the

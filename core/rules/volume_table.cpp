@@ -84,10 +84,18 @@ bool examination_is_due(const State& state) {
     return is_unexamined(state) && retry_is_due(state) && state.now >= may_examine_at(state);
 }
 bool store_is_behind(const State& state) { return state.facts.record_there && state.facts.record; }
+// This volume may have gone back together with its copy of the record, and would pass against that
+// copy (S5). An agent that knows a newer record goes first. It may be unable to, so the wait ends.
+bool another_agent_goes_first(const State& state) {
+    const Facts& facts = state.facts;
+    if (facts.stop_requested || state.replica.phase != ReplicaPhase::examining) return false;
+    return (!peers_have_reported(state) || knows_a_newer_record(facts, state.now)) &&
+           state.now < facts.record_behind_at + facts.settings.policy.quorum_lost_after;
+}
 // The first older record may be a stale read; a newer one may follow.
 bool record_is_to_be_put_back(const State& state) {
     const Facts& facts = state.facts;
-    return store_is_behind(state) &&
+    return store_is_behind(state) && !another_agent_goes_first(state) &&
            state.now >= facts.record_behind_at + facts.settings.policy.retry_period &&
            !in_flight<WriteRecord>(state) && retry_is_due(state);
 }

@@ -221,7 +221,12 @@ void Cluster::receive(Message& m) {
         const bool from_leader = m.say == Say::append || m.say == Say::heartbeat;
         become_follower(m.to, m.term, from_leader ? m.from_id : MemberId{});
     } else if (m.term < d.term) {
-        if (m.say != Say::append && m.say != Say::heartbeat) return;
+        // The model has no pre-vote, so a candidate learns a higher term from that member's own
+        // campaigns. These leave out whom it takes for no voter; etcd tells such a candidate in its
+        // answer to the pre-vote (docs/etcd-facts.md#pre-vote).
+        const View* sender = find(p, m.from_id);
+        const bool is_left_out = m.say == Say::vote && sender != nullptr && sender->learner;
+        if (m.say != Say::append && m.say != Say::heartbeat && !is_left_out) return;
         Message reply;  // it shows an old leader that there is a newer term
         reply.say = Say::append_reply;
         reply.reject = true;

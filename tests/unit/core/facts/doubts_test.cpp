@@ -208,6 +208,12 @@ TEST(PeersDoubt, IsNotEndedByAnOlderAgreementThatIsReportedAgain) {
         peers_doubt(next_state(back_with_a_clock_that_stood_still(), again), test::member_id(1)));
 }
 
+TEST(PeersDoubt, IsNotTakenBackByAResultOfAnEarlierEpoch) {
+    PeerReported older = agreeing(0, 2);
+    older.report.content->epoch = Epoch{1};
+    EXPECT_FALSE(replica_1_is_ready(next_state(next_state(hearing(), doubting(0, 1)), older)));
+}
+
 TEST(PeersDoubt, OfAnotherEpochLineageOrMemberIsNone) {
     const auto ready_after = [](const auto& change) {
         PeerReported reported = doubting(0, 1);

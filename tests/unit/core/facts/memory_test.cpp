@@ -237,6 +237,16 @@ TEST(PeersMemory, TheOnlyReplicaWaitsForNoPeer) {
     EXPECT_TRUE(peers_have_reported(state));
 }
 
+TEST(PeersMemory, IsAwaitedForAnAdoptedMemberOnceAStartWasAnnounced) {
+    State state = examining_the_volume();
+    ReplicaEntry& entry = state.facts.record->replicas[state.facts.settings.self];
+    entry.claim = VolumeClaim::adopting;
+    entry.nonce = Nonce{};
+    EXPECT_TRUE(peers_have_reported(state));
+    entry.nonce_next = Nonce{9};
+    EXPECT_FALSE(peers_have_reported(state));
+}
+
 TEST(PeersMemory, APeerThatReportedInThisLifeIsNotAwaitedAgain) {
     State state = examining_the_volume();
     state = observe(state, report(0)).next;

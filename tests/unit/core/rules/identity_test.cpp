@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/limits.hpp"
 #include "core/rules/identity.hpp"
 #include "tests/unit/core/world.hpp"
 
@@ -130,8 +131,16 @@ TEST(Identity, ARecordWithTheNonceOfAFormerStartIsOlderThanTheVolume) {
     EXPECT_EQ(other_nonce, pair.judged()) << "zero is no nonce";
 }
 
-TEST(Identity, WhatThisLifeStampedIsNoOlderVolume) {
+TEST(Identity, AVolumeThatNeverHadTheConfirmedStartIsOlderAlsoIfThisLifeStampedIt) {
     Pair pair;
+    pair.disk.identity->nonce = Nonce{9};
+    pair.disk.identity->former = {Nonce{3}};
+    EXPECT_EQ(other_nonce, discontinuity({Ordinal{0}, pair.disk, pair.record, {}, Nonce{9}}));
+}
+
+TEST(Identity, WhatThisLifeStampedIsNoOlderThanAStartThatItMayHaveForgotten) {
+    Pair pair;
+    pair.disk.identity->former.assign(limits::former_nonces_max, Nonce{3});
     pair.disk.identity->nonce = Nonce{9};
     EXPECT_EQ(std::nullopt, discontinuity({Ordinal{0}, pair.disk, pair.record, {}, Nonce{9}}));
     pair.disk.identity->nonce = Nonce{};

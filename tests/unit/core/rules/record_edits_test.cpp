@@ -116,9 +116,9 @@ TEST(Nonce, ThatTheRecordDoesNotKnowAnyMoreIsKeptAcceptableToo) {
     state.facts.disk = test::disk();
     state.facts.disk->identity->nonce = Nonce{500};
     EXPECT_EQ(Nonce{70}, entry(with_announced(state.facts, Nonce{600})).nonce) << "rolled back";
-    state.facts.stamped = Nonce{500};
+    state.facts.disk->identity->former = {Nonce{70}};
     EXPECT_EQ(Nonce{500}, entry(with_announced(state.facts, Nonce{600})).nonce)
-        << "stamped in this life: the record went back";
+        << "the record went back";
 }
 
 TEST(OwnTruth, RecordsIdsAndHighWaterAndThatTheClusterIsFormed) {
