@@ -30,6 +30,7 @@ type Cluster struct {
 	store       string // of the continuous backup
 	secondStore string // for snapshots that a command takes
 	portBase    int
+	volumeSize  string // an option of tmpfs
 	servers     *Servers // nil: `quorate up` runs it
 }
 
@@ -39,7 +40,11 @@ func newCluster(options Options, parent string) *Cluster {
 		return "file://" + filepath.Join(parent, name)
 	}
 	cluster := &Cluster{program: options.quorate, dir: filepath.Join(parent, "cluster"),
-		store: store("backup"), secondStore: store("snapshots"), portBase: options.portBase}
+		store: store("backup"), secondStore: store("snapshots"), portBase: options.portBase,
+		volumeSize: roundVolumeSize}
+	if options.soak > 0 {
+		cluster.volumeSize = soakVolumeSize
+	}
 	if options.servers {
 		cluster.servers = &Servers{}
 	}

@@ -15,14 +15,14 @@ import (
 
 // Room for the logs that etcd allocates ahead, for data that is set aside, and for a restore. Only
 // what is written takes memory.
-const volumeSize = "size=4g"
+const roundVolumeSize = "size=4g"
 
 // mountVolumes gives each replica a file system of its own, in memory.
 func (c *Cluster) mountVolumes() {
 	for ordinal := range replicasMax {
 		volume := c.disk(ordinal)
 		must(0, os.MkdirAll(volume, 0o700))
-		must(0, syscall.Mount("history", volume, "tmpfs", 0, volumeSize+",mode=0700"))
+		must(0, syscall.Mount("history", volume, "tmpfs", 0, c.volumeSize+",mode=0700"))
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *Cluster) fillDisk(ordinal int) (undo func()) {
 		must(0, syscall.Statfs(c.disk(ordinal), &disk))
 		return resize(fmt.Sprint("nr_blocks=", max(1, disk.Blocks-disk.Bfree))) == nil
 	})
-	return func() { must(0, resize(volumeSize)) }
+	return func() { must(0, resize(c.volumeSize)) }
 }
 
 // Two partitions of one step take turns, because the end of one removes all filters.

@@ -25,6 +25,7 @@ type Options struct {
 	settleTime time.Duration
 	isolated   bool
 	servers    bool
+	soak       time.Duration
 }
 
 func parseOptions() Options {
@@ -42,8 +43,12 @@ func parseOptions() Options {
 	flag.DurationVar(&o.settleTime, "settle", 5*time.Minute, "time limit for becoming steady")
 	flag.BoolVar(&o.isolated, "isolated", false, "the network and the mounts are this run's own")
 	flag.BoolVar(&o.servers, "servers", false, "run `quorate server` on several machines; needs root")
+	flag.DurationVar(&o.soak, "soak", 0, "instead of a plan, watch one cluster's growth for this long")
 	flag.Parse()
 	o.releases, o.settings = strings.Split(*releases, ","), strings.Fields(*settings)
+	if o.soak > 0 {
+		o.settings = append(o.settings, soakSettings...)
+	}
 	if o.seed == 0 {
 		o.seed = 1 + rand.Int63n(1_000_000_000)
 	}
@@ -63,6 +68,10 @@ func main() {
 	if missed := mistakesMissed(); missed != nil {
 		fmt.Println("the checks are wrong about:", strings.Join(missed, ", "))
 		os.Exit(1)
+	}
+	if options.soak > 0 && (options.servers || !options.isolated) {
+		fmt.Println("skipped: a soak needs root, ip and iptables, and does not run on servers")
+		os.Exit(77)
 	}
 	if options.servers && !options.isolated {
 		fmt.Println("skipped: servers need root, ip and iptables")

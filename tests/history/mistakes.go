@@ -64,5 +64,12 @@ func mistakesMissed() (missed []string) {
 			missed = append(missed, mistake.name)
 		}
 	}
+	for files, isLeak := range map[float64]bool{21: false, 30: true} {
+		verdict := Verdict{}
+		checkGrowth([]Usage{{"agent files": 10}, {"agent files": 20}, {"agent files": files}}, verdict)
+		if isLeak != (verdict[staysFlat] != nil) {
+			missed = append(missed, "growth")
+		}
+	}
 	return missed
 }

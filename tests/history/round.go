@@ -57,7 +57,7 @@ func playRound(options Options, seed int64) Verdict {
 	r := &Round{options: options, dir: dir, cluster: newCluster(options, dir),
 		history: newHistory(), releases: options.releases, size: 3, verdict: Verdict{}}
 	plan := strings.Split(options.plan, ",")
-	if options.plan == "" {
+	if options.plan == "" && options.soak == 0 {
 		r.releases = r.releases[random.Intn(max(1, len(r.releases)-1)):]
 		plan = randomPlan(random, options.steps, len(r.releases)-1, seed%4 != 0)
 	}
@@ -66,8 +66,13 @@ func playRound(options Options, seed int64) Verdict {
 		r.cluster.mountVolumes()
 	}
 	defer r.cleanUp()
-	if r.start() {
-		defer r.client.Close()
+	if !r.start() {
+		return r.verdict
+	}
+	defer r.client.Close()
+	if options.soak > 0 {
+		r.soak(random)
+	} else {
 		r.play(plan, random)
 	}
 	return r.verdict

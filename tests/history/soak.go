@@ -1,0 +1,150 @@
+// A soak keeps one cluster under load, with backups and faults, for hours. Afterwards nothing that
+// the cluster uses may still be growing.
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	etcd "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	// No fault ends this replica's agent, so that whatever an agent leaks adds up.
+	sparedReplica = 2
+	agentIsSpared = "an agent that no fault hits keeps running"
+
+	soakPrefix    = "/soak/"
+	soakWriters   = 5
+	keysPerWriter = 200
+	valueBytes    = 2048
+	// The cluster runs undisturbed for this long between two steps.
+	soakCalm = 30 * time.Second
+	// Data that was set aside fills such a volume within an hour, and must then make room.
+	soakVolumeSize = "size=1g"
+)
+
+// These limits are small, so that the cluster reaches each of them in the first half of a soak.
+var soakSettings = []string{"journal_bytes_max=2MiB", "quota=128MiB", "backup_schedule=5m",
+	"backup_keep=last=3"}
+
+// Writers overwrite a fixed set of keys with rising numbers, about 50 times a second in all.
+type Writers struct {
+	acknowledged [soakWriters * keysPerWriter]atomic.Int64 // the last number of each key
+	count        atomic.Int64
+	running      sync.WaitGroup
+}
+
+func soakKey(index int) string { return fmt.Sprint(soakPrefix, index) }
+
+func (w *Writers) start(ctx context.Context, client *etcd.Client) {
+	for writer := range soakWriters {
+		w.running.Go(func() {
+			padding := make([]byte, valueBytes/2)
+			random := rand.New(rand.NewSource(int64(writer)))
+			for number := int64(1); pause(ctx, 100*time.Millisecond); number++ {
+				index := writer*keysPerWriter + int(number%keysPerWriter)
+				random.Read(padding)
+				limited, cancel := context.WithTimeout(context.Background(), requestTime)
+				_, err := client.Put(limited, soakKey(index), fmt.Sprintf("%d %x", number, padding))
+				cancel()
+				if err == nil {
+					w.acknowledged[index].Store(number)
+					w.count.Add(1)
+				}
+			}
+		})
+	}
+}
+
+// checkSoakWrites reads all keys, and returns them with their revision.
+func (r *Round) checkSoakWrites(w *Writers) (keys map[string]KeyValue, revision int64) {
+	var least [len(w.acknowledged)]int64
+	for index := range least {
+		least[index] = w.acknowledged[index].Load()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	answer, err := r.client.Get(ctx, soakPrefix, etcd.WithPrefix())
+	if err != nil {
+		r.broken(steadyByItself, "a steady cluster does not answer: %v", err)
+		return nil, 0
+	}
+	keys = map[string]KeyValue{}
+	for _, kv := range keyValuesOf(answer.Kvs) {
+		keys[kv.Key] = kv
+	}
+	for index, number := range least {
+		text, _, _ := strings.Cut(keys[soakKey(index)].Value, " ")
+		if found, _ := strconv.ParseInt(text, 10, 64); found < number {
+			r.broken(writesKept, "%s has write %d, not %d", soakKey(index), found, number)
+		}
+	}
+	return keys, answer.Header.Revision
+}
+
+// soakStep returns an operation, or a fault for one of the replicas that are not spared.
+func soakStep(random *rand.Rand) Step {
+	oneOf := func(list ...string) string { return list[random.Intn(len(list))] }
+	victim := fmt.Sprint("@", random.Intn(sparedReplica))
+	return parseStep(oneOf(oneOf("set", "rotate", "rotate-ca"), oneOf(outages...)+victim,
+		oneOf("kill-etcd", "freeze-etcd", "partition")+"@leader", "kill-agent"+victim,
+		oneOf("cut-db", "cut-wal", "wipe-etcd")+victim, oneOf("cut-db", "cut-wal")+victim))
+}
+
+func (r *Round) soak(random *rand.Rand) {
+	writing, stopWriting := context.WithCancel(context.Background())
+	var writers Writers
+	writers.start(writing, r.client)
+	spared := r.cluster.pid("agent", sparedReplica)
+
+	var samples []Usage
+	for end := time.Now().Add(r.options.soak); time.Now().Before(end); {
+		if !r.playStep(soakStep(random), random) {
+			break
+		}
+		time.Sleep(soakCalm)
+		r.checkSoakWrites(&writers)
+		samples = append(samples, r.cluster.usage())
+		r.log("  %s", samples[len(samples)-1])
+	}
+	stopWriting()
+	writers.running.Wait()
+
+	if now := r.cluster.pid("agent", sparedReplica); now != spared {
+		r.broken(agentIsSpared, "pid %d became %d", spared, now)
+	}
+	if keys, revision := r.checkSoakWrites(&writers); keys != nil {
+		r.checkSoakBackup(keys, revision)
+	}
+	r.log("%d steps, %d acknowledged writes\n%s", len(samples), writers.count.Load(),
+		checkGrowth(samples, r.verdict))
+}
+
+func (r *Round) checkSoakBackup(keys map[string]KeyValue, revision int64) {
+	file := filepath.Join(r.dir, "export.db")
+	wrong := ""
+	// The backup is a few seconds behind the cluster.
+	isExported := eventually(time.Minute, func() bool {
+		_ = os.Remove(file)
+		output, code := r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
+			"--revision", fmt.Sprint(revision), "--to", file)
+		wrong = output
+		return code == 0
+	})
+	if isExported {
+		wrong = difference(keysInDatabase(file), keys, soakPrefix)
+	}
+	if wrong != "" {
+		r.broken(backupMatches, "revision %d: %s", revision, wrong)
+	}
+}

@@ -1,0 +1,120 @@
+// What a cluster uses of its machine, and the check that none of it keeps growing.
+
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+const staysFlat = "what the cluster uses stays flat"
+
+// Resource is one thing that is measured. Where several processes or volumes have it, the largest
+// amount counts.
+type Resource struct {
+	name string
+	// The peak of the last third may pass the earlier peak by a tenth, and by this much more.
+	slack float64
+	// Not 0: it is meant to grow up to this documented limit, which a soak need not reach.
+	limit float64
+}
+
+var resources = []Resource{
+	{name: "supervisor MiB", slack: 1}, {name: "supervisor files", slack: 2},
+	{name: "agent MiB", slack: 2}, {name: "agent files", slack: 2}, {name: "agent threads", slack: 2},
+	{name: "backup MiB", slack: 2}, {name: "backup files", slack: 2},
+	{name: "journal MiB", slack: 1}, {name: "set-aside MiB", slack: 1},
+	{name: "etcd.log MiB", limit: 48}, {name: "other logs MiB", limit: 48},
+	{name: "spool MiB", slack: 1}, {name: "store MiB", slack: 1},
+	{name: "cluster folder MiB", slack: 1},
+}
+
+// Usage holds the amount of each resource at one moment.
+type Usage map[string]float64
+
+func (u Usage) note(name string, amount float64) { u[name] = max(u[name], amount) }
+
+func (u Usage) String() string {
+	var parts []string
+	for _, resource := range resources {
+		parts = append(parts, fmt.Sprintf("%s %.1f", resource.name, u[resource.name]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+var anonymousMemory = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
+
+func (c *Cluster) usage() Usage {
+	usage := Usage{}
+	kinds := map[string]string{"up": "supervisor", "run": "agent", "backup": "backup"}
+	for _, entry := range must(os.ReadDir("/proc")) {
+		pid, err := strconv.Atoi(entry.Name())
+		arguments := strings.Split(string(argumentsOf(pid)), "\x00")
+		if err != nil || !c.owns(pid) || len(arguments) < 2 || kinds[arguments[1]] == "" {
+			continue
+		}
+		// A process that has just ended has none of these, and counts as nothing.
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+		files, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+		kind := kinds[arguments[1]]
+		if match := anonymousMemory.FindSubmatch(status); match != nil {
+			usage.note(kind+" MiB", must(strconv.ParseFloat(string(match[1]), 64))/1024)
+		}
+		usage.note(kind+" files", float64(len(files)))
+		usage.note(kind+" threads", float64(len(threads)))
+	}
+	for ordinal := range replicasMax {
+		of := func(pattern string) float64 { return mebibytes(c.volume(ordinal), pattern) }
+		usage.note("journal MiB", of("journal*"))
+		usage.note("set-aside MiB", of("set-aside"))
+		usage.note("etcd.log MiB", of("log/etcd*"))
+		usage.note("other logs MiB", of("log")-of("log/etcd*")+mebibytes(c.dir, "up.log*"))
+	}
+	usage.note("spool MiB", mebibytes(c.dir, "spool"))
+	usage.note("store MiB", mebibytes(strings.TrimPrefix(c.store, "file://"), "*"))
+	usage.note("cluster folder MiB", mebibytes(c.dir, "cluster"))
+	return usage
+}
+
+// mebibytes returns the space that the matching files and folders take.
+func mebibytes(parent, pattern string) (sum float64) {
+	for _, match := range must(filepath.Glob(filepath.Join(parent, pattern))) {
+		// Files come and go during the walk.
+		_ = filepath.Walk(match, func(_ string, file fs.FileInfo, err error) error {
+			if err == nil {
+				sum += float64(file.Sys().(*syscall.Stat_t).Blocks) * 512 / (1 << 20)
+			}
+			return nil
+		})
+	}
+	return sum
+}
+
+// checkGrowth returns a table of the peaks in each third of the samples.
+func checkGrowth(samples []Usage, verdict Verdict) string {
+	table := fmt.Sprintf("%-20s %8s %8s %8s", "peak in each third", "first", "second", "last")
+	for _, resource := range resources {
+		var peaks [3]float64
+		for i, sample := range samples {
+			third := 3 * i / len(samples)
+			peaks[third] = max(peaks[third], sample[resource.name])
+		}
+		table += fmt.Sprintf("\n%-20s %8.1f %8.1f %8.1f", resource.name, peaks[0], peaks[1], peaks[2])
+		allowed := resource.limit
+		if allowed == 0 {
+			allowed = 1.1*max(peaks[0], peaks[1]) + resource.slack
+		}
+		if peaks[2] > allowed {
+			verdict.add(staysFlat, "%s: %.1f, then %.1f, then %.1f", resource.name,
+				peaks[0], peaks[1], peaks[2])
+		}
+	}
+	return table
+}
