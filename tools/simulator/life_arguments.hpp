@@ -1,0 +1,42 @@
+// What the verbs of `quorate sim` share: the options that choose a life, and its reduction.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "sim/run/run.hpp"
+#include "sim/shrink/shrink.hpp"
+#include "tools/cli/command_line.hpp"
+
+namespace quorate::cli {
+
+struct LifeArguments {
+    std::uint64_t seed = 1;
+    std::string tape;  // a file, instead of the seed
+    std::string until;
+    std::string etcd;
+    std::string faults;
+    std::uint32_t replicas = 0;  // 0: the seed decides
+    bool servers = false;
+    bool adopts = false;
+    bool grows = false;
+
+    // All but the seed and the tape.
+    void add_options(const Verb& verb);
+};
+
+// nullopt: an option is invalid, or the tape is, and the error was printed.
+std::optional<sim::RunOptions> options_of(const LifeArguments& asked);
+std::optional<sim::Tape> tape_of(const LifeArguments& asked);
+
+// nullopt: the file cannot be read.
+std::optional<std::string> text_in(const std::string& file);
+
+unsigned processors();
+
+// A life may crash the process during the reduction. Then it starts again, with a process for each
+// life.
+Exit reduced_by(const std::function<Exit(const sim::ShrinkOptions&)>& reduce);
+
+}  // namespace quorate::cli
