@@ -13,8 +13,8 @@ namespace {
 bool may_have_run(const State& state) {
     const ReplicaEntry* entry = own_entry(state.facts);
     if (entry == nullptr || !may_run_etcd(entry->claim)) return false;
-    // No agent remembers a member that has never had one. The copy of the record on a volume is from
-    // before its start, and has only announced that.
+    // No agent remembers a member that has never had one. The copy of the record on a volume is
+    // from before its start, and has only announced that.
     if (is_unadopted(entry->claim)) return entry->nonce.value != 0 || entry->nonce_next.value != 0;
     if (state.facts.record->stage == RecordStage::gathering) return false;
     return entry->nonce.value != 0 || state.replica.written_at == Instant{};

@@ -147,7 +147,10 @@ void Oracles::setting_aside(std::uint8_t o) {
 // A person approved this very plan, or only one replica is desired.
 void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     const auto& now = world_.store.record;
-    if (now && !is_founded(*now) && write.record.stage == RecordStage::forming)
+    // An agent that puts a record back names nothing: that was judged when it was first written.
+    const auto& known = world_.agents[agent]->state().facts.record;
+    const bool puts_back = known && is_founded(*known);
+    if (now && !is_founded(*now) && write.record.stage == RecordStage::forming && !puts_back)
         naming_founders(agent, write.record.lineage);
     if (!now || now->rebuild || !write.record.rebuild || write.expected != now->revision) return;
     ++findings_.counts.orders;

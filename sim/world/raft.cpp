@@ -222,7 +222,7 @@ void Cluster::receive(Message& m) {
         become_follower(m.to, m.term, from_leader ? m.from_id : MemberId{});
     } else if (m.term < d.term) {
         // The model has no pre-vote, so a candidate learns a higher term from that member's own
-        // campaigns. These leave out whom it takes for no voter; etcd tells such a candidate in its
+        // campaigns. These leave out its learners; etcd gives such a candidate the term in its
         // answer to the pre-vote (docs/etcd-facts.md#pre-vote).
         const View* sender = find(p, m.from_id);
         const bool is_left_out = m.say == Say::vote && sender != nullptr && sender->learner;
