@@ -305,6 +305,17 @@ topologySpreadConstraints:
     "capabilities" (dict "drop" (list "ALL"))) .) -}}
 {{- end -}}
 
+{{/* quorate.etcd. A release that was chosen with --set must not be lost with the next values file: the agents
+     would refuse an older etcd, but only after a pod has stopped. */}}
+{{- define "quorate.etcdChoice" -}}
+{{- $running := (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "quorate.name" .))).data | default dict -}}
+{{- $before := dig "quorate" "etcd" "" (index $running "vcluster.yaml" | default "{}" | fromYaml) | toString -}}
+{{- if and (not .Values.quorate.etcd) (regexMatch "^3\\.[0-9]+$" $before) -}}
+{{- fail (printf "quorate.etcd: not set, so this upgrade would change etcd from %[1]s to the default of the image; add quorate: {etcd: \"%[1]s\"} to your values" $before) -}}
+{{- end -}}
+{{- .Values.quorate.etcd -}}
+{{- end -}}
+
 {{/* What the agent reads as /etc/quorate/vcluster.yaml: the values that concern it. */}}
 {{- define "quorate.config" -}}
 {{- $set := .Values.controlPlane.statefulSet -}}
@@ -317,7 +328,7 @@ topologySpreadConstraints:
         "persistence" (dict "volumeClaim" (dict "enabled" (eq (include "quorate.claimed" .) "true")))))
     "quorate" (dict
       "settings" .Values.quorate.settings
-      "etcd" .Values.quorate.etcd) -}}
+      "etcd" (include "quorate.etcdChoice" .)) -}}
 {{- toYaml $config -}}
 {{- end -}}
 

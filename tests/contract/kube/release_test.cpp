@@ -276,6 +276,18 @@ TEST_F(Release, IsScaledOnlyByAnExplicitReplicaCount) {
     await("statefulsets", "q", "/spec/replicas", 1);
 }
 
+TEST_F(Release, KeepsAChosenEtcdUntilAnotherIsNamed) {
+    const Words install{"helm", "upgrade", "--install", "q", chart, "--reset-values"};
+    const auto with_etcd = [&](const std::string& release) {
+        Words words = install;
+        words.insert(words.end(), {"--set-string", "quorate.etcd=" + release});
+        return words;
+    };
+    must(with_etcd("3.7"));
+    EXPECT_THAT(run(install).err, HasSubstr(R"(add quorate: {etcd: "3.7"})"));
+    must(with_etcd("3.6"));
+}
+
 // --- Causes --------------------------------------------------------------------------------------
 
 TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
