@@ -256,9 +256,8 @@ std::optional<Finding> of_own_replica(const State& state) {
         case ReplicaPhase::leaving:
             return busy("its agent was asked to stop", "keeps the replica's data");
         case ReplicaPhase::rebuilding:
-            return busy(
-                "the cluster is being rebuilt from this replica's volume",
-                "step 2 of 3: makes this replica the only member; in step 3 the others join");
+            return busy("the cluster is being rebuilt from this replica's volume",
+                        "makes this replica the only member (step 2 of 3); then the others join");
         case ReplicaPhase::parked:
             break;
     }
@@ -373,7 +372,7 @@ std::optional<Finding> of_cluster(const State& state) {
     if (const auto& order = facts.record->rebuild)
         return work(order->survivor, state.cluster.since,
                     "the cluster is being rebuilt from this replica's volume",
-                    "step 1 of 3: stops the old members");
+                    "stops the old members (step 1 of 3)");
     if (!some_member_serves(facts))
         return Finding{Topic::outage,
                        {},

@@ -61,7 +61,7 @@ ShellWords command_to_raise_limit(const AgentConfig& config, const std::string& 
 std::string mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 
 std::string step_after(const AgentConfig& config, ExitClass exit) {
-    if (exit == ExitClass::killed) return "find and stop the process that is killing etcd";
+    if (exit == ExitClass::killed) return "if it happens again, find the process that kills etcd";
     if (exit == ExitClass::address_in_use) return "stop the program that uses this port";
     if (exit == ExitClass::disk_full)
         return "free up space on the volume that holds " + config.paths.volume.string() +

@@ -190,7 +190,7 @@ Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterVie
     if (status.parked) return Phase::degraded;
     if (status.desired.value_or(0) == 0) return Phase::paused;
     if (any_says(answers, Phase::rebuilding)) return Phase::rebuilding;
-    if (view.quorum_lost && !serving) return Phase::quorum_lost;
+    if (status.quorum_lost) return Phase::quorum_lost;
     if (is_adopting(known.record)) return Phase::adopting;
     const bool is_complete = is_steady(known, status, view, answers);
     if (view.phase == Phase::joining && !is_complete) return Phase::joining;

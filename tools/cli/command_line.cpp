@@ -167,6 +167,8 @@ class Program {
         std::string meant = near_word(word, names);
         if (!meant.empty() && !listed.path.empty()) meant = listed.path + " " + meant;
         if (listed.path.empty() && guide_.synonyms.contains(word)) meant = guide_.synonyms.at(word);
+        if (listed.path.empty() && guide_.done_elsewhere.contains(word))
+            return "unknown command \"" + word + "\"; " + guide_.done_elsewhere.at(word);
         return "unknown command \"" + word + "\"" +
                (meant.empty() ? "" : "; you may mean " + command(meant));
     }
@@ -327,7 +329,11 @@ int run_program(const std::string& name, const Guide& guide,
                 const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv) {
     print_only_text(std::cout);
     print_only_text(std::cerr);
-    return static_cast<int>(Program(name, guide).run(add_verbs, argc, argv));
+    const Exit exit = Program(name, guide).run(add_verbs, argc, argv);
+    // A script on a full disk must not take a part of the result for all of it.
+    if (exit == Exit::ok && !std::cout.flush())
+        return static_cast<int>(fail(Exit::failed, "cannot write to stdout"));
+    return static_cast<int>(exit);
 }
 
 template Option Verb::add_option(const std::string&, std::string&, const std::string&) const;

@@ -17,20 +17,22 @@ constexpr const char* bash_script = R"(_@_complete() {
         case $line in
             :0) compopt -o default 2>/dev/null ;;
             :*) ;;
+            *=) COMPREPLY+=("$line"); compopt -o nospace 2>/dev/null ;;
             *) COMPREPLY+=("$line") ;;
         esac
-    done < <("$1" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+    done < <("${1/#\~/$HOME}" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
 }
 complete -F _@_complete @
 )";
 
 constexpr const char* zsh_script = R"(#compdef @
 _@() {
-    local -a lines=("${(f)$("$words[1]" __complete "${words[2,CURRENT][@]}" 2>/dev/null)}")
+    local -a lines=("${(f)$("${words[1]/#\~/$HOME}" __complete "${words[2,CURRENT][@]}" 2>/dev/null)}")
     local -a choices=("${lines[1,-2][@]/$'\t'/:}")
     if (($#lines > 1)); then
-        _describe @ choices
+        if [[ $lines[1] == *= ]]; then _describe @ choices -S ''; else _describe @ choices; fi
     elif [[ $lines[-1] == :0 ]]; then
+        compset -P '--*='
         _files
     fi
 }
@@ -55,9 +57,36 @@ bool may_be_a_path(const OptionSyntax& option) {
                                [&](const char* word) { return kind.find(word) != kind.npos; });
 }
 
+// The words with "--option=value" as two.
+struct Typed {
+    std::vector<std::string> words;
+    std::string joined;  // "--option=" of the last word, where the shell replaces that too
+};
+
+// bash makes a word of each "="; the other shells do not.
+Typed with_values_apart(const std::vector<std::string>& words) {
+    Typed typed;
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        const std::string& word = words[i];
+        const bool is_last = i + 1 == words.size();
+        const std::size_t equals = word.starts_with("--") ? word.find('=') : word.npos;
+        if (word == "=" && i > 0 && words[i - 1].starts_with("--")) {
+            if (is_last) typed.words.emplace_back();
+        } else if (is_last && equals != word.npos) {
+            typed.words.insert(typed.words.end(),
+                               {word.substr(0, equals), word.substr(equals + 1)});
+            typed.joined = word.substr(0, equals + 1);
+        } else {
+            typed.words.push_back(word);
+        }
+    }
+    return typed;
+}
+
 }  // namespace
 
-std::string completions(const ProgramSyntax& program, const std::vector<std::string>& words) {
+std::string completions(const ProgramSyntax& program, const std::vector<std::string>& typed) {
+    const auto [words, joined] = with_values_apart(typed);
     const VerbSyntax* verb = &program.root;
     const OptionSyntax* open = nullptr;  // its value comes next
     for (std::size_t i = 0; i + 1 < words.size(); ++i) {
@@ -71,12 +100,18 @@ std::string completions(const ProgramSyntax& program, const std::vector<std::str
     }
     const std::string begun = words.empty() ? "" : words.back();
     std::string lines;
-    const auto offer = [&](const std::string& word, const std::string& help) {
-        if (word.starts_with(begun)) lines += word + (help.empty() ? "" : "\t" + help) + "\n";
+    const auto offer = [&, &joined = joined](const std::string& word, const std::string& help) {
+        if (word.starts_with(begun))
+            lines += joined + word + (help.empty() ? "" : "\t" + help) + "\n";
+    };
+    const auto offer_values = [&](const OptionSyntax& option) {
+        const auto usual = program.guide.usual_values.find(verb->path + " " + option.name);
+        const bool is_open = usual != program.guide.usual_values.end();
+        for (const std::string& value : is_open ? usual->second : option.choices)
+            offer(value, "");
     };
     if (open != nullptr) {
-        for (const std::string& choice : open->choices)
-            offer(choice, "");
+        offer_values(*open);
         return lines + (may_be_a_path(*open) ? with_files : without_files);
     }
     bool takes_path = false;
@@ -86,8 +121,7 @@ std::string completions(const ProgramSyntax& program, const std::vector<std::str
         if (!option.is_argument() && begun.starts_with('-')) offer(option.name, option.help);
         if (!option.is_argument()) continue;
         takes_path |= may_be_a_path(option) && !begun.starts_with('-');
-        for (const std::string& choice : option.choices)
-            offer(choice, "");
+        offer_values(option);
     }
     return lines + (takes_path ? with_files : without_files);
 }

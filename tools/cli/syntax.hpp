@@ -21,7 +21,10 @@ struct Guide {
     // By path; the program's own have the empty one. Each is the words after the program's name.
     std::multimap<std::string, std::string> examples = {};
     std::map<std::string, std::string> synonyms = {};  // what other tools call a verb, and its path
-    std::vector<std::string> common_options = {};      // the reference describes them once
+    std::map<std::string, std::string> done_elsewhere = {};  // a verb that it lacks, and what to do
+    // For completion, by path and option ("upgrade --etcd"): usual values, where others fit too.
+    std::map<std::string, std::vector<std::string>> usual_values = {};
+    std::vector<std::string> common_options = {};  // the reference describes them once
 };
 
 struct OptionSyntax {

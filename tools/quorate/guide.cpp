@@ -1,6 +1,21 @@
 #include "tools/quorate/guide.hpp"
 
+#include "adapters/config/settings.hpp"
+
 namespace quorate::cli {
+namespace {
+
+const std::vector<std::string> awaited_states{"steady", "quorum-lost", "parked"};
+const std::vector<std::string> releases{"3.5", "3.6", "3.7"};
+
+std::vector<std::string> settings() {
+    std::vector<std::string> keys;
+    for (const agent::KeyText& setting : agent::keys_of({}))
+        keys.push_back(setting.key + "=");
+    return keys;
+}
+
+}  // namespace
 
 // clang-format off
 Guide guide_to_quorate() {
@@ -60,6 +75,9 @@ Guide guide_to_quorate() {
             {"info", "status"}, {"ps", "status"}, {"member", "status"}, {"members", "status"},
             {"doctor", "check"}, {"cancel", "abort"}, {"update", "upgrade"}, {"import", "migrate"},
             {"settings", "set"}, {"config", "set"}, {"user", "client"}},
+        .usual_values = {
+            {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
+            {"upgrade --etcd", releases}, {"up --etcd", releases}},
         .common_options = {"--dir"}};
 }
 
@@ -87,8 +105,14 @@ Guide guide_to_plugin() {
             {"restore plan", "restore plan s3://backups/prod -n db --kube-namespace shop"}},
         .synonyms = {
             {"start", "resume"}, {"stop", "pause"}, {"logs", "log"}, {"health", "status"},
-            {"get", "status"}, {"describe", "status"}, {"backup", "snapshot"}, {"doctor", "check"},
+            {"get", "status"}, {"describe", "status"}, {"doctor", "check"},
             {"cancel", "abort"}},
+        .done_elsewhere = {
+            {"scale", "set the Helm value controlPlane.statefulSet.highAvailability.replicas"},
+            {"set", "set the Helm values under quorate.settings"},
+            {"backup", "set the Helm values under quorate.backup, or run kubectl quorate snapshot"},
+            {"up", "run helm install"}, {"install", "run helm install"}},
+        .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
                            "--kubectl", "--request-timeout"}};
 }

@@ -289,10 +289,12 @@ std::string render(const BackupPlan& plan, const Layout& layout) {
     return text;
 }
 
+bool has_own_store_identity() { return has_identity(own_store_variables()); }
+
 void use_remembered_variables(const Layout& layout, const std::string& place) {
     const auto settings = agent::read_backup_settings(backup_settings_file(layout));
     if (!settings || !*settings || (*settings)->store != place) return;
-    if (has_identity(own_store_variables())) return;
+    if (has_own_store_identity()) return;
     const auto variables = agent::store_variables(**settings, backup_credentials_directory(layout));
     for (const auto& [name, value] : variables.value_or(Variables()))
         ::setenv(name.c_str(), value.c_str(), 0);

@@ -63,6 +63,9 @@ void use_remembered_variables(const Layout& layout, const std::string& place);
 // This process's environment as NAME=value, without what plan_backup() would remember.
 std::vector<std::string> environment_without_store_variables();
 
+// The environment of this process names a key, a profile or a role for stores.
+bool has_own_store_identity();
+
 // The variables with which the store of this plan is reached, for as long as the result exists.
 ScopedVariables with_variables_of(const BackupPlan& plan);
 

@@ -87,7 +87,8 @@ class Help(WithPrograms):
 class Completion(WithPrograms):
     CASES = {"quorate resto": "restore", "quorate restore plan --before": "--before-delete",
              "quorate status -o j": "json", "quorate help certificates ro": "rotate",
-             "quorate status --dir my": "my-cluster"}
+             "quorate status --dir my": "my-cluster", "quorate wait --for qu": "quorum-lost",
+             "quorate status --output=j": "--output=json", "quorate set quot": "quota="}
 
     def setUp(self):
         super().setUp()
@@ -127,6 +128,10 @@ class Completion(WithPrograms):
         for case, word in self.CASES.items():
             offered = self.attempt("fish", "-c", f"quorate completion fish | source; complete -C '{case}'").stdout
             self.assertEqual(re.findall(r"^[^\t/\n]+", offered, re.MULTILINE), [word])
+
+    def test_output_that_cannot_be_written_is_a_failure(self):
+        done = self.attempt("sh", "-c", "quorate completion bash >/dev/full")
+        self.assertEqual((done.returncode, done.stderr), (1, "quorate: cannot write to stdout\n"))
 
     def test_for_kubectl(self):
         self.assertEqual(self.printed("kubectl_complete-quorate", "status", "-o", "y"), "yaml\n:4\n")

@@ -39,8 +39,9 @@ class KubectlQuorate : public testing::Test {
 
     // Runs the plugin as kubectl does: under its other name, with that kubectl in PATH.
     Ran quorate(Words words, const std::string& user = "admin") {
-        words.insert(words.begin(), {"env", "PATH=" + ApiServer::program().parent_path().string(),
-                                     dir / "kubectl-quorate"});
+        words.insert(words.begin(),
+                     {"env", "-i", "PATH=" + ApiServer::program().parent_path().string(),
+                      "HOME=" + (dir / "").string(), dir / "kubectl-quorate"});
         words.insert(words.end(), {"--namespace", space, "--kubeconfig", dir / user});
         return quorate::test::run(words);
     }
@@ -150,6 +151,33 @@ TEST_F(KubectlQuorate, AKubectlThatIsNoneIsBadInput) {
     const Ran ran = quorate({"status", "one", "--kubectl", "/nowhere/kubectl"});
     EXPECT_EQ(ran.status, usage);
     EXPECT_THAT(ran.err, AllOf(HasSubstr("/nowhere/kubectl"), HasSubstr("--kubectl PATH")));
+}
+
+TEST_F(KubectlQuorate, TheStoreOfTheBackupIsTheDefault) {
+    make_statefulset("one");
+    must_kubectl({"create", "configmap", "one-config",
+                  R"(--from-literal=backup.json={"enabled":true,"store":"file:///in/the/pods"})"});
+    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("no running pod that could read"));
+}
+
+// The store fails at its endpoint, so it has got that, and a key before.
+TEST_F(KubectlQuorate, WithoutCredentialsOfItsOwnItTakesThoseOfTheBackup) {
+    make_statefulset("one");
+    must_kubectl({"create", "configmap", "one-config",
+                  R"(--from-literal=backup.json={"enabled":true,"store":"s3://b/p","secret":"key",)"
+                  R"("environment":{"AWS_ENDPOINT_URL":"gopher://of-the-backup"}})"});
+    must_kubectl({"create", "secret", "generic", "key", "--from-literal=AWS_ACCESS_KEY_ID=a",
+                  "--from-literal=AWS_SECRET_ACCESS_KEY=b"});
+    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("AWS_ENDPOINT_URL"));
+    EXPECT_THAT(quorate({"snapshot", "list", "s3://b/p"}).err, HasSubstr("AWS_ENDPOINT_URL"));
+    EXPECT_THAT(quorate({"snapshot", "list", "s3://other/p"}).err, HasSubstr("needs AWS_ACCESS"));
+}
+
+TEST_F(KubectlQuorate, DamagedSettingsOfTheBackupDoNotMeanThatThereIsNone) {
+    make_statefulset("one");
+    must_kubectl({"create", "configmap", "one-config", "--from-literal=backup.json={"});
+    EXPECT_THAT(quorate({"snapshot", "list"}).err,
+                HasSubstr("backup.json of configmap one-config: is damaged"));
 }
 
 TEST_F(KubectlQuorate, WaitEndsAfterItsTimeout) {

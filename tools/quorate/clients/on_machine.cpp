@@ -31,7 +31,7 @@ class ClientDirectories final : public Clients {
         if (is_server(layout_))
             access.notes.emplace_back(
                 "These files are on this server only. On each other server that runs the client, "
-                "repeat the command.");
+                "repeat the command. To any other machine, copy them after each renewal.");
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
         return access;
     }

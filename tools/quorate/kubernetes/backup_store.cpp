@@ -4,12 +4,14 @@
 #include <cerrno>
 #include <iostream>
 #include <utility>
+#include "adapters/base/base64.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/config/backup_settings.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/object_store/remote.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/revisions/import/archive.hpp"
 
 namespace quorate::cli::kubectl {
@@ -38,6 +40,13 @@ Result<std::optional<Pod>> pod_of_backup(const Cluster& cluster) {
 bool may_be_in_a_pod(const std::string& place) {
     if (place.starts_with(store::in_pod)) return true;
     return place.starts_with("file:///") && !present(directory_of_store(place));
+}
+
+// The store is in S3, and nothing on this machine names credentials for it.
+bool lacks_key_for(const std::string& place) {
+    const char* home = std::getenv("HOME");
+    const bool has_profile = home != nullptr && present(std::string(home) + "/.aws/credentials");
+    return place.starts_with("s3://") && !has_profile && !machine::has_own_store_identity();
 }
 
 // nullopt: it is not such a store. Unavailable: the pod that has it does not exist.
@@ -77,12 +86,37 @@ Exit download(const Cluster& cluster, const Pod& pod, const Words& command, cons
 }  // namespace
 
 Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster) {
-    const Json config = QUORATE_TRY(cluster.get({"configmap", cluster.name() + "-config"}));
-    return agent::parse_backup_settings(text_field(config, "/data/backup.json"), {})
-        .value_or(agent::BackupSettings());
+    const std::string name = cluster.name() + "-config";
+    const Json config = QUORATE_TRY(cluster.get({"configmap", name}));
+    return agent::parse_backup_settings(text_field(config, "/data/backup.json"),
+                                        "backup.json of configmap " + name);
+}
+
+void use_key_of_backup(const Cluster& cluster, const std::string& place) {
+    if (!lacks_key_for(place)) return;
+    // Without the right to read these, the store is opened with what this machine has.
+    const agent::BackupSettings backup =
+        backup_settings_of(cluster).value_or(agent::BackupSettings());
+    if (backup.store != place || backup.secret.empty()) return;
+    const Json secret = cluster.get({"secret", backup.secret}).value_or(Json::object());
+    const auto value_of = [&](const std::string& name) {
+        const std::string kept =
+            from_base64(text_field(secret, ("/data/" + name).c_str())).value_or("");
+        const auto plain = backup.environment.find(name);
+        return kept.empty() && plain != backup.environment.end() ? plain->second : kept;
+    };
+    if (value_of("AWS_ACCESS_KEY_ID").empty()) return;
+    // The right to edit the release must not be one to choose files or programs on this machine.
+    for (const char* name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN",
+                             "AWS_REGION", "AWS_ENDPOINT_URL"})
+        if (std::string value = value_of(name); !value.empty()) {
+            value.erase(value.find_last_not_of("\r\n") + 1);
+            ::setenv(name, value.c_str(), 0);
+        }
 }
 
 Result<void> reach_store(const Cluster& cluster, const std::string& place) {
+    use_key_of_backup(cluster, place);
     const auto pod = pod_with_store(cluster, place);
     if (!pod) return tl::unexpected(pod.error());
     if (!*pod) return {};
@@ -94,9 +128,11 @@ Result<void> reach_store(const Cluster& cluster, const std::string& place) {
 
 std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words) {
     const std::string place = words.at(1);
-    if (!may_be_in_a_pod(place)) return std::nullopt;
+    const bool names_cluster = !arguments.name.empty() || !arguments.passed.empty();
+    if (!may_be_in_a_pod(place) && !(names_cluster && lacks_key_for(place))) return std::nullopt;
     const auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster.error();
+    use_key_of_backup(*cluster, place);
     const auto pod = pod_with_store(*cluster, place);
     if (!pod) return print_failure(pod.error());
     if (!*pod) return std::nullopt;

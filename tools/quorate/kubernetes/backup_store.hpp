@@ -13,10 +13,15 @@ namespace quorate::cli::kubectl {
 // What the chart has made of quorate.backup. Its store is empty if there is no backup.
 Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster);
 
+// If `place` is the backup's store in S3 and this machine has no credentials, this process uses the
+// key, the region and the endpoint of the backup from now on.
+void use_key_of_backup(const Cluster& cluster, const std::string& place);
+
 // If `place` is such a store, this process reads it through that pod from now on.
 Result<void> reach_store(const Cluster& cluster, const std::string& place);
 
-// As Locator::run_at_store(). Finds the cluster only for a store that may be in a pod.
+// As Locator::run_at_store(). Finds the cluster only for a store that may be in a pod, or for the
+// key of its backup if the arguments say where the cluster is.
 std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words);
 
 }  // namespace quorate::cli::kubectl

@@ -42,9 +42,9 @@ void remove_column(std::vector<Row>& rows, const std::string& title) {
 std::string render_time(Instant at) {
     const std::time_t seconds = static_cast<std::time_t>(at.us / 1'000'000);
     std::tm parts{};
-    ::localtime_r(&seconds, &parts);
+    ::gmtime_r(&seconds, &parts);
     char text[32];
-    std::snprintf(text, sizeof text, "%02d:%02d:%02d.%03d", parts.tm_hour, parts.tm_min,
+    std::snprintf(text, sizeof text, "%02d:%02d:%02d.%03dZ", parts.tm_hour, parts.tm_min,
                   parts.tm_sec, static_cast<int>(at.us / 1'000 % 1'000));
     return text;
 }

@@ -122,6 +122,7 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
     // An API server that fails for a moment does not end the wait.
     Result<ClusterStatus> status = unavailable("no agent answers", "");
     OperationId awaited_operation;
+    bool saw_rebuild = false;
     while (polling.next()) {
         status = target.status();
         if (!status) continue;
@@ -131,6 +132,14 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         if (has_come(awaited, *status)) {
             std::cerr << render_summary(*status, Colour::none) << std::flush;
             return Exit::ok;
+        }
+        if (status->phase == agent::Phase::rebuilding) {
+            saw_rebuild = true;
+        } else if (saw_rebuild && std::ranges::any_of(status->members, agent::serves_clients)) {
+            saw_rebuild = false;
+            std::cerr << "the rebuilt cluster serves; it is steady once each other replica has "
+                         "joined or is removed"
+                      << std::endl;
         }
         if (const auto* operation = running_operation(*status)) {
             progress.show_step(*operation);

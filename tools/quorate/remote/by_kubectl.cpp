@@ -205,6 +205,7 @@ tl::expected<std::string, Exit> KubectlLocator::own_store() const {
     if (!cluster) return tl::unexpected(cluster.error());
     const auto backup = backup_settings_of(*cluster);
     if (!backup) return tl::unexpected(kubectl::print_failure(backup.error()));
+    use_key_of_backup(*cluster, backup->store);
     if (!backup->store.empty()) return backup->store;
     return tl::unexpected(fail(Exit::usage, "STORE: is missing, and " + cluster->name() +
                                                 " has no quorate.backup.store; name one"));

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -71,6 +72,12 @@ bool ends_in_time(pid_t pid, Span deadline) {
     return ready > 0;
 }
 
+// 0 for what is no file.
+off_t size_of(int descriptor) {
+    struct stat file {};
+    return ::fstat(descriptor, &file) == 0 ? file.st_size : 0;
+}
+
 int reap(pid_t pid) {
     int status = 0;
     while (::waitpid(pid, &status, 0) < 0)
@@ -95,7 +102,11 @@ Result<Ran> run(const Child& child, Span deadline) {
         return refused("cannot be started (" + pid.error().message() +
                            "); specify a working kubectl with --kubectl PATH",
                        program);
-    const bool ended = ends_in_time(*pid, deadline);
+    bool ended = false;
+    for (off_t seen = -1; !ended && seen < size_of(child.out);) {
+        seen = size_of(child.out);
+        ended = ends_in_time(*pid, deadline);
+    }
     if (!ended) ::kill(*pid, SIGKILL);
     const int status = reap(*pid);
     if (!ended) return unavailable("timed out after " + agent::to_text(deadline), program);

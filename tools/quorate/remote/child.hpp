@@ -24,7 +24,8 @@ struct Child {
 };
 
 // Runs it with this program's environment. Refused: it cannot be started. Unavailable: it had not
-// ended at the deadline, and was killed. May be called from several threads at once.
+// ended at the deadline, and was killed. A download gets that time again for as long as the file
+// `out` grows. May be called from several threads at once.
 Result<Ran> run(const Child& child, Span deadline);
 
 }  // namespace quorate::cli::kubectl

@@ -6,6 +6,8 @@
 #include <array>
 #include <atomic>
 
+#include "tools/quorate/print/terminal.hpp"
+
 namespace quorate::cli {
 namespace {
 
@@ -28,9 +30,12 @@ void print_last_words(int number) {
     ::raise(number);
 }
 
+// A terminal may show a progress bar, and the ^C that it echoed.
+std::string line_start() { return terminal_at(STDERR_FILENO) ? "\r\x1b[K" : ""; }
+
 }  // namespace
 
-LastWords::LastWords(const std::string& line) : text_("quorate: " + line + "\n") {
+LastWords::LastWords(const std::string& line) : text_(line_start() + "quorate: " + line + "\n") {
     last_words = &text_;
     struct sigaction action {};
     action.sa_handler = print_last_words;

@@ -9,6 +9,7 @@
 #include "adapters/seed/consent.hpp"
 #include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/remote/restores.hpp"
 
@@ -76,6 +77,7 @@ bool is_fault_of_volume(const Failure& failure) {
 // Returns the first replica that could take it.
 Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandidate> candidates,
                                OperationId id, const RestorePlan& plan) {
+    const LastWords words(not_requested_yet);
     std::erase_if(candidates, [&](const SeedCandidate& one) {
         return !restores.can_upload_to(one.place.seed);
     });

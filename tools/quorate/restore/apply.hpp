@@ -12,6 +12,8 @@
 
 namespace quorate::cli {
 
+inline constexpr const char* not_requested_yet = "interrupted; no restore was requested";
+
 // Whether any member serves clients. Unavailable: the status cannot be read.
 Result<bool> has_quorum(Remote& target);
 

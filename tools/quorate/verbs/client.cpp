@@ -288,7 +288,8 @@ void add_client(const Verb& program, NewLocator new_locator) {
         .one_of(programs);
     adding.add_option(
         "--prefix", [arguments](const std::string& prefix) { arguments->prefix = prefix; },
-        "keys that it may use once authentication is on; default: all, or /service/ for patroni");
+        "keys that it may use once authentication is on; default: /service/ for patroni, else all, "
+        "which in Kubernetes needs --all-keys");
     adding.add_flag("--all-keys", arguments->all_keys, "it may use all keys");
     adding.add_option("--password-file", arguments->password_file,
                       "file with the password of its etcd user, for patroni and gateway");

@@ -7,8 +7,10 @@
 #include <nlohmann/json.hpp>
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
+#include "tools/cli/duration.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
@@ -20,12 +22,37 @@ struct RecoverArguments : SalvageArguments {
     using SalvageArguments::SalvageArguments;
 
     bool salvage = false;
+    std::string patience = "60s";
 };
 
 // The words with which agents of all releases refuse a plan.
 bool finds_no_survivor(const Reply<std::string>& reply) {
     return !reply.answer && reply.answer.error().what.find(
                                 "no replica has reported a usable volume") != std::string::npos;
+}
+
+// The quorum does not count as lost yet, or the other replicas still have time to report.
+bool is_too_early(const Reply<std::string>& reply) {
+    return !reply.answer && reply.answer.error().kind == FailureKind::refused &&
+           reply.answer.error().what.find("; try again ") != std::string::npos;
+}
+
+std::vector<Reply<std::string>> await_plans(Remote& target, Span timeout) {
+    std::vector<Reply<std::string>> replies;
+    bool has_said_so = false;
+    Polling(target, timeout).until([&] {
+        replies = ask_each<std::string>(target.replicas(),
+                                        [&](Ordinal agent) { return target.recovery_plan(agent); });
+        if (any_answered(replies) || std::ranges::none_of(replies, is_too_early)) return true;
+        const ClusterStatus status = target.status().value_or(ClusterStatus());
+        if (std::ranges::any_of(status.members, agent::serves_clients)) return true;
+        if (!std::exchange(has_said_so, true))
+            std::cerr << "waiting: no member serves; the replicas have some time to return, or to "
+                         "report how recent their data is"
+                      << std::endl;
+        return false;
+    });
+    return replies;
 }
 
 // A refusal says more than a missing answer.
@@ -95,12 +122,13 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
 }
 
 Exit plan(const RecoverArguments& arguments) {
+    const auto timeout = duration_of("--timeout", arguments.patience);
+    if (!timeout) return Exit::usage;
     auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
-    const auto replies = ask_each<std::string>(
-        target->replicas(), [&](Ordinal agent) { return target->recovery_plan(agent); });
+    const auto replies = await_plans(*target, *timeout);
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const auto& one : replies) {
         auto offer = agent::offer_in(one.answer.value_or(""));
@@ -161,6 +189,10 @@ Verb add_recover(const Verb& program, NewLocator new_locator) {
     planned.add_option("--use", arguments->use,
                        "salvage this source of the plan's list; default: the best");
     add_backup_options(planned, *arguments);
+    planned
+        .add_option("--timeout", arguments->patience,
+                    "how long to wait until the quorum counts as lost")
+        .show_default();
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     arguments->locator->add_options(applied);

@@ -8,6 +8,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/restores.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/apply.hpp"
@@ -91,7 +92,9 @@ class RestoreCommand {
         const auto source = restores_.reach(arguments_.source);
         if (!source) return target_.print_failure(source.error());
         if (arguments_.partial.selection) return apply_keys(arguments_.partial, *source);
+        std::optional<LastWords> words(std::in_place, not_requested_yet);
         auto preview = preview_whole(*source, nullptr);
+        words.reset();
         if (!preview) return preview.error();
         RestorePlan& plan = preview->plan;
         // Only the token shows whether the plan had found a quorum.

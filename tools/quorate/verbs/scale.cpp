@@ -1,3 +1,5 @@
+#include <iostream>
+
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/process/recorded_process.hpp"
@@ -55,8 +57,13 @@ Exit scale(const ScaleArguments& arguments) {
     if (auto written = machine::write_desired(layout.desired(), desired); !written)
         return fail(Exit::failed, written.error());
     warn_of_even_count(replicas);
-    if (!arguments.wait) return Exit::ok;
     MachineRemote target(layout);
+    if (!arguments.wait) {
+        std::cout << (replicas == 0 ? "the cluster pauses, and keeps its data"
+                                    : "the desired replica count is " + std::to_string(replicas))
+                  << "; see " << target.command("status") << std::endl;
+        return Exit::ok;
+    }
     return await(target, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
 }
 

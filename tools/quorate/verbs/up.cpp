@@ -82,6 +82,10 @@ Result<void> settle(const UpPlan& plan) {
 // A store holds the data of a cluster, but neither its settings nor its CA.
 void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool has_new_ca) {
     const std::string& from = source.place;
+    if (has_new_ca)
+        std::cout << "a backup has no settings, such as the quota or the release of etcd; see "
+                     "quorate set and quorate upgrade"
+                  << std::endl;
     if (has_new_ca && plan.setup.tls)
         std::cout << "the CA is new, so every client needs the new certificates in "
                   << plan.layout.pki().string() << std::endl;

@@ -43,6 +43,9 @@ class Upgrade {
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
         if (running.empty()) return restart_once();
+        if (status->phase == agent::Phase::steady && wanted().path == current_etcd_ &&
+            std::ranges::count(running, wanted().version) == std::ssize(running))
+            return leave_as_it_is();
         std::vector<Version> available;
         for (const EtcdBinary& etcd : binaries_)
             available.push_back(etcd.version);
@@ -65,6 +68,7 @@ class Upgrade {
         if (arguments_.etcd.empty() && !is_server(target_.layout()))
             return refused("is required: name the etcd to switch to", "--etcd");
         const machine::Setup setup = QUORATE_TRY(kept_setup(target_.layout()));
+        current_etcd_ = setup.etcd;
         etcd_arguments_ = setup.choices.etcd_arguments;
         const std::string named = arguments_.etcd.empty() ? setup.etcd.string() : arguments_.etcd;
         binaries_.push_back(QUORATE_TRY(process::find_etcd(named)));
@@ -98,6 +102,14 @@ class Upgrade {
         const RolloutRequest request = request_for(wanted(), false);
         if (!arguments_.only_plans) return roll_out(target_, request, timeout_);
         std::cout << "step 1 of 1: " << request.title << std::endl;
+        return Exit::ok;
+    }
+
+    // A downgrade that was interrupted before its first restart is taken back, too.
+    Exit leave_as_it_is() {
+        if (!arguments_.only_plans) cancel_downgrade(target_, wanted().version);
+        std::cout << "every replica runs etcd " << to_text(wanted().version)
+                  << "; no replica needs a restart" << std::endl;
         return Exit::ok;
     }
 
@@ -148,6 +160,7 @@ class Upgrade {
     MachineRemote& target_;
     Span timeout_;
     std::vector<EtcdBinary> binaries_;  // the wanted one, then those that may be used on the way
+    std::filesystem::path current_etcd_;
     std::vector<std::string> etcd_arguments_;
 };
 
@@ -166,6 +179,13 @@ struct HelmUpgradeArguments : TargetArguments {
     using TargetArguments::TargetArguments;
     std::string release;
 };
+
+// Helm has other names for the other flags of kubectl.
+std::string namespace_flag(const Remote& target) {
+    const agent::ShellWords flags = target.prompt().flags;
+    const auto flag = std::ranges::find(flags, "--namespace");
+    return flag == flags.end() ? "" : " --namespace " + *std::next(flag);
+}
 
 // The pods' etcd is a value of the chart, which Helm would set back. So this only prepares a step.
 Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
@@ -195,9 +215,10 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
                   << minor_text(path.steps[i]) << "\n";
-    std::cout << "the cluster is ready for step 1; run: helm upgrade RELEASE CHART --reuse-values "
-                 "--set-string quorate.etcd="
-              << minor_text(path.steps.front())
+    std::cout << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
+              << namespace_flag(*target)
+              << " --reuse-values --set-string quorate.etcd=" << minor_text(path.steps.front())
+              << "\nkeep that value in your values file, too"
               << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
               << std::endl;
     return Exit::ok;
