@@ -30,7 +30,7 @@ type Cluster struct {
 	store       string // of the continuous backup
 	secondStore string // for snapshots that a command takes
 	portBase    int
-	volumeSize  string // an option of tmpfs
+	volumeSize  string   // an option of tmpfs
 	servers     *Servers // nil: `quorate up` runs it
 }
 

@@ -34,8 +34,7 @@ const (
 )
 
 // These limits are small, so that the cluster reaches each of them in the first half of a soak.
-var soakSettings = []string{"journal_bytes_max=2MiB", "quota=128MiB", "backup_schedule=5m",
-	"backup_keep=last=3"}
+var soakSettings = []string{"journal_bytes_max=1MiB", "quota=128MiB", "backup_schedule=5m"}
 
 // Writers overwrite a fixed set of keys with rising numbers, about 50 times a second in all.
 type Writers struct {
@@ -92,11 +91,11 @@ func (r *Round) checkSoakWrites(w *Writers) (keys map[string]KeyValue, revision 
 	return keys, answer.Header.Revision
 }
 
-// soakStep returns an operation, or a fault for one of the replicas that are not spared.
+// soakStep returns an operation or a fault. None is a rolling restart, which ends every agent.
 func soakStep(random *rand.Rand) Step {
 	oneOf := func(list ...string) string { return list[random.Intn(len(list))] }
 	victim := fmt.Sprint("@", random.Intn(sparedReplica))
-	return parseStep(oneOf(oneOf("set", "rotate", "rotate-ca"), oneOf(outages...)+victim,
+	return parseStep(oneOf(oneOf("rotate", "snapshot"), oneOf(outages...)+victim,
 		oneOf("kill-etcd", "freeze-etcd", "partition")+"@leader", "kill-agent"+victim,
 		oneOf("cut-db", "cut-wal", "wipe-etcd")+victim, oneOf("cut-db", "cut-wal")+victim))
 }
@@ -114,15 +113,16 @@ func (r *Round) soak(random *rand.Rand) {
 		}
 		time.Sleep(soakCalm)
 		r.checkSoakWrites(&writers)
+		if now := r.cluster.pid("agent", sparedReplica); now != spared {
+			r.broken(agentIsSpared, "pid %d became %d", spared, now)
+			break
+		}
 		samples = append(samples, r.cluster.usage())
 		r.log("  %s", samples[len(samples)-1])
 	}
 	stopWriting()
 	writers.running.Wait()
 
-	if now := r.cluster.pid("agent", sparedReplica); now != spared {
-		r.broken(agentIsSpared, "pid %d became %d", spared, now)
-	}
 	if keys, revision := r.checkSoakWrites(&writers); keys != nil {
 		r.checkSoakBackup(keys, revision)
 	}

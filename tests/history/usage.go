@@ -25,14 +25,14 @@ type Resource struct {
 	limit float64
 }
 
+// The backup's store is not among them: it keeps all changes of the last day.
 var resources = []Resource{
 	{name: "supervisor MiB", slack: 1}, {name: "supervisor files", slack: 2},
 	{name: "agent MiB", slack: 2}, {name: "agent files", slack: 2}, {name: "agent threads", slack: 2},
 	{name: "backup MiB", slack: 2}, {name: "backup files", slack: 2},
 	{name: "journal MiB", slack: 1}, {name: "set-aside MiB", slack: 1},
 	{name: "etcd.log MiB", limit: 48}, {name: "other logs MiB", limit: 48},
-	{name: "spool MiB", slack: 1}, {name: "store MiB", slack: 1},
-	{name: "cluster folder MiB", slack: 1},
+	{name: "spool MiB", slack: 1}, {name: "cluster folder MiB", slack: 1},
 }
 
 // Usage holds the amount of each resource at one moment.
@@ -78,7 +78,6 @@ func (c *Cluster) usage() Usage {
 		usage.note("other logs MiB", of("log")-of("log/etcd*")+mebibytes(c.dir, "up.log*"))
 	}
 	usage.note("spool MiB", mebibytes(c.dir, "spool"))
-	usage.note("store MiB", mebibytes(strings.TrimPrefix(c.store, "file://"), "*"))
 	usage.note("cluster folder MiB", mebibytes(c.dir, "cluster"))
 	return usage
 }
