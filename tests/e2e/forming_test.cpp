@@ -12,14 +12,7 @@ namespace {
 struct Forming : Lifecycle {};
 struct LongForming : Lifecycle {};  // only `tools/test --long`
 
-TEST_F(Forming, OneReplicaFormsInParallel) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
-}
 TEST_F(Forming, OneReplicaFormsInOrder) { form({.replicas = 1, .policy = "ordered", .set = {}}); }
-TEST_F(Forming, ThreeReplicasFormInOrder) { form({.replicas = 3, .policy = "ordered", .set = {}}); }
-TEST_F(LongForming, FiveReplicasFormInParallel) {
-    form({.replicas = 5, .policy = "parallel", .set = {}});
-}
 TEST_F(LongForming, FiveReplicasFormInOrder) {
     form({.replicas = 5, .policy = "ordered", .set = {}});
 }

@@ -163,18 +163,12 @@ TEST_F(LongRollingRestart, BeginsWithAReplicaThatIsDown) {
 
 TEST_F(LongRollingRestart, IsTakenBackByAbort) {
     form_of(3);
-    const Process command = begin({"set", "snapshot_count=777"});
+    Process command = begin({"set", "snapshot_count=777"});
     await_first_restart();
     must({"abort"});
+    EXPECT_EQ(command.await_exit(), 8) << text_of(scratch / "command.log");
     EXPECT_EQ(await_end(3), OperationStage::cancelled);
     EXPECT_EQ(running_with("--snapshot-count=777", 3), 0);
-}
-
-TEST_F(LongRollingRestart, EndsItsCommandWithItsOwnExitCodeWhenCancelled) {
-    form_of(3);
-    Process command = begin({"set", "snapshot_count=777"});
-    must({"abort"});
-    EXPECT_EQ(command.await_exit(), 8) << text_of(scratch / "command.log");
 }
 
 TEST_F(LongRollingRestart, IsFollowedFromAnotherTerminal) {

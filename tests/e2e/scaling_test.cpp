@@ -85,13 +85,6 @@ TEST_F(LongScaling, FiveToSevenGrows) {
     expect_no_rebuild();
 }
 
-TEST_F(Scaling, ThreeToOneInOneStepRemovesMembersBeforeTheirEtcdStops) {
-    form();
-    scale_and_await(1);
-    expect_no_rebuild();
-    EXPECT_EQ(cluster().member_id(1), "");
-}
-
 TEST_F(Scaling, ThreeToOneInOneStepUnderOrderedReady) {
     form({.replicas = 3, .policy = "ordered", .set = {}});
     scale_and_await(1);
@@ -121,6 +114,7 @@ TEST_F(Scaling, RetainedVolumesAreSetAsideAndNeverJoinAgain) {
     form();
     const auto ids = cluster().member_ids(3);
     scale_and_await(1);
+    EXPECT_EQ(cluster().member_id(1), "");
     EXPECT_TRUE(std::filesystem::exists(cluster().volume(2))) << "volumes survive their replica";
     scale_and_await(3);
     expect_no_rebuild();

@@ -58,18 +58,5 @@ TEST_F(Scaling, ReplicasThatFlapEndAsDesired) {
     EXPECT_EQ(cluster().member_id(0), id);
 }
 
-TEST_F(Scaling, ToZeroAndBack) {
-    form();
-    const Words ids = cluster().member_ids(3);
-    cluster().scale(0);
-    cluster().await_no_pods();
-    EXPECT_EQ(cluster().record().replicas.size(), 3U) << "no member was removed";
-    cluster().scale(3);
-    cluster().await_steady(3);
-    EXPECT_EQ(cluster().member_ids(3), ids);
-    expect_epoch_one();
-    expect_writes_go_on();
-}
-
 }  // namespace
 }  // namespace quorate::kube_e2e

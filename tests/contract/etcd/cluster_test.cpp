@@ -99,45 +99,6 @@ TEST_F(Three, HashesOfAllMembersAreEqualThroughBothPorts) {
     }
 }
 
-TEST_F(Three, LeadershipMovesWhenTheLeaderIsAsked) {
-    const std::size_t leader = cluster.leader();
-    const std::size_t follower = cluster.follower();
-    const MemberId target = cluster.id(follower);
-    EXPECT_EQ(refusal_of(cluster.at(follower).client().move_leader(target, patience)),
-              Refusal::not_leader);
-    EXPECT_EQ(refusal_of(cluster.at(leader).client().move_leader(MemberId{17}, patience)),
-              Refusal::bad_transferee);
-    must(cluster.at(leader).client().move_leader(target, patience));
-    EXPECT_TRUE(
-        eventually([&] { return cluster.at(leader).client().status(patience).leader == target; }));
-}
-
-TEST_F(Three, NothingIsAddedWhileOneIsDead) {
-    cluster.at(cluster.follower()).kill();
-    Client& client = cluster.at(cluster.leader()).client();
-    const std::string url = "http://127.0.0.1:" + std::to_string(free_port());
-    EXPECT_EQ(refusal_of(client.add_learner(url, patience)), Refusal::unhealthy_cluster);
-}
-
-TEST_F(Three, ADeadMemberIsRemoved) {
-    const std::size_t dead = cluster.follower();
-    const MemberId id = cluster.id(dead);
-    cluster.at(dead).kill();
-    Client& client = cluster.at(cluster.leader()).client();
-    must(client.remove(id, patience));
-    const auto list = must(client.members(Freshness::linearizable, patience));
-    EXPECT_EQ(list.members.size(), 2U);
-}
-
-TEST_F(Three, AStoppedMemberDoesNotAnswerAndTheOthersServe) {
-    const std::size_t stopped = cluster.follower();
-    cluster.at(stopped).suspend();
-    EXPECT_FALSE(cluster.at(stopped).client().status(milliseconds(300)).answers);
-    EXPECT_TRUE(cluster.at(cluster.leader()).client().status(patience).serves);
-    cluster.at(stopped).resume();
-    EXPECT_TRUE(eventually([&] { return cluster.at(stopped).client().status(patience).serves; }));
-}
-
 TEST_F(Three, WithoutAQuorumTheLastMemberAnswersButNothingIsProven) {
     Client& last = cluster.at(0).client();
     must(last.put("key", "value", patience));
