@@ -13,7 +13,6 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/disk/separate_wal.hpp"
-#include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
@@ -76,14 +75,11 @@ struct Service::Shared {
         return status_text(status_of(state, now));
     }
 
-    Result<std::vector<api::Explained>> recently(std::uint32_t last,
-                                                 std::optional<EventSeq> event) {
+    std::vector<api::Explained> recently() {
         const std::lock_guard guard(mutex);
         std::vector<api::Explained> found;
         for (const api::Explained& one : recent)
-            if (event ? one.seq == *event : !one.reason.empty()) found.push_back(one);
-        if (!event && found.size() > last)
-            found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(last));
+            if (!one.reason.empty()) found.push_back(one);
         return found;
     }
 
@@ -177,12 +173,6 @@ struct Service::Shared {
     Result<std::string> set_aside(const std::vector<std::filesystem::path>& purged) const {
         return kept_folders_text(QUORATE_TRY(kept_after_purge({config.paths.volume}, purged)));
     }
-
-    Result<void> exported(const std::filesystem::path& path) const {
-        auto source = journal::open_read_only(config.paths.journal);
-        if (!source) return tl::unexpected(source.error());
-        return journal::export_to_file(**source, path);
-    }
 };
 
 Service::Service(std::unique_ptr<Shared> shared) : shared_(std::move(shared)) {}
@@ -203,13 +193,9 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
     Shared* raw = shared.get();
     auto server = api::Server::start(
         config.paths.socket,
-        {[raw] { return raw->status(); },
-         [raw](std::uint32_t last, std::optional<EventSeq> event) {
-             return raw->recently(last, event);
-         },
+        {[raw] { return raw->status(); }, [raw] { return raw->recently(); },
          [raw] { return raw->plan(); },
          [raw](const std::string& token) { return raw->approved(token); },
-         [raw](const std::filesystem::path& path) { return raw->exported(path); },
          [raw](const std::vector<std::filesystem::path>& purged) { return raw->set_aside(purged); },
          [raw](const std::string& json) { return raw->request(json); },
          [raw](OperationId id) { return raw->cancel(id); }});

@@ -118,18 +118,6 @@ Result<std::string> Client::status(Span deadline) {
     return QUORATE_TRY(wire_->call(&Agent::Stub::Status, StatusRequest(), deadline)).json();
 }
 
-Result<std::vector<Explained>> Client::recent(std::uint32_t last, std::optional<EventSeq> event,
-                                              Span deadline) {
-    RecentRequest request;
-    request.set_last(last);
-    if (event) request.set_event(event->value);
-    const RecentReply reply = QUORATE_TRY(wire_->call(&Agent::Stub::Recent, request, deadline));
-    std::vector<Explained> decisions;
-    for (const Decision& decision : reply.decisions())
-        decisions.push_back(from_wire(decision));
-    return decisions;
-}
-
 Result<std::string> Client::recover_plan(Span deadline) {
     const RecoverPlanRequest request;
     return QUORATE_TRY(wire_->call(&Agent::Stub::RecoverPlan, request, deadline)).json();
@@ -139,13 +127,6 @@ Result<void> Client::approve_recovery(const std::string& token, Span deadline) {
     ApproveRecoveryRequest request;
     request.set_token(token);
     QUORATE_TRY(wire_->call(&Agent::Stub::ApproveRecovery, request, deadline));
-    return {};
-}
-
-Result<void> Client::export_journal(const std::filesystem::path& path, Span deadline) {
-    ExportJournalRequest request;
-    request.set_path(path.string());
-    QUORATE_TRY(wire_->call(&Agent::Stub::ExportJournal, request, deadline));
     return {};
 }
 

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,12 +23,8 @@ class Client {
     ~Client();
 
     Result<std::string> status(Span deadline);
-    // The `last` newest decisions, or only the decision on `event`.
-    Result<std::vector<Explained>> recent(std::uint32_t last, std::optional<EventSeq> event,
-                                          Span deadline);
     Result<std::string> recover_plan(Span deadline);
     Result<void> approve_recovery(const std::string& token, Span deadline);
-    Result<void> export_journal(const std::filesystem::path& path, Span deadline);
     // Deletes these folders of former data, then returns what former data is left, as JSON.
     Result<std::string> set_aside(const std::vector<std::filesystem::path>& purge, Span deadline);
     // Each returns the reason for which the agent refuses it; empty: the record has it.

@@ -54,20 +54,6 @@ class Service final : public Agent::Service {
         return grpc::Status::OK;
     }
 
-    grpc::Status Recent(grpc::ServerContext*, const RecentRequest* request,
-                        RecentReply* reply) override {
-        if (!handlers_.recent) return missing();
-        const std::uint32_t last =
-            request->last() == 0 ? recent_max : std::min(request->last(), recent_max);
-        std::optional<EventSeq> event;
-        if (request->event() != 0) event = EventSeq{request->event()};
-        auto decisions = handlers_.recent(last, event);
-        if (!decisions) return status_of(decisions.error());
-        for (const Explained& decision : *decisions)
-            *reply->add_decisions() = to_wire(decision);
-        return grpc::Status::OK;
-    }
-
     grpc::Status Follow(grpc::ServerContext* context, const FollowRequest* request,
                         grpc::ServerWriter<Decision>* writer) override {
         Subscriber self;
@@ -114,13 +100,6 @@ class Service final : public Agent::Service {
         return done ? grpc::Status::OK : status_of(done.error());
     }
 
-    grpc::Status ExportJournal(grpc::ServerContext*, const ExportJournalRequest* request,
-                               ExportJournalReply*) override {
-        if (!handlers_.export_journal) return missing();
-        auto done = handlers_.export_journal(request->path());
-        return done ? grpc::Status::OK : status_of(done.error());
-    }
-
     grpc::Status SetAside(grpc::ServerContext*, const SetAsideRequest* request,
                           SetAsideReply* reply) override {
         if (!handlers_.set_aside) return missing();
@@ -162,11 +141,10 @@ class Service final : public Agent::Service {
     // new ones.
     EventSeq send_recent(EventSeq after, grpc::ServerWriter<Decision>& writer) {
         if (!handlers_.recent) return after;
-        const auto recent = handlers_.recent(recent_max, std::nullopt);
-        if (!recent) return after;
+        const auto recent = handlers_.recent();
         // The events of a new journal are numbered from 1 again.
-        if (!recent->empty() && recent->back().seq < after) after = EventSeq{};
-        for (const Explained& decision : *recent) {
+        if (!recent.empty() && recent.back().seq < after) after = EventSeq{};
+        for (const Explained& decision : recent) {
             if (decision.seq <= after) continue;
             after = decision.seq;
             writer.Write(to_wire(decision));

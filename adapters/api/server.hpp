@@ -6,11 +6,9 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,18 +17,15 @@
 
 namespace quorate::api {
 
-inline constexpr std::uint32_t recent_max = 1'000;      // decisions in one answer
 inline constexpr std::size_t followers_max = 8;         // live views at once
 inline constexpr std::size_t follower_queue_max = 256;  // a slower view loses the oldest
 
 // A call whose handler is empty is refused.
 struct Handlers {
-    std::function<std::string()> status = {};  // JSON
-    std::function<Result<std::vector<Explained>>(std::uint32_t last, std::optional<EventSeq> event)>
-        recent = {};
+    std::function<std::string()> status = {};             // JSON
+    std::function<std::vector<Explained>()> recent = {};  // for a new live view, the oldest first
     std::function<Result<std::string>()> recover_plan = {};  // JSON
     std::function<Result<void>(const std::string& token)> approve_recovery = {};
-    std::function<Result<void>(const std::filesystem::path& path)> export_journal = {};
     std::function<Result<std::string>(const std::vector<std::filesystem::path>& purge)> set_aside =
         {};  // JSON
     // These two wait for the record, and return the agent's refusal; empty: there is none.

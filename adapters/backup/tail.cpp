@@ -1,7 +1,6 @@
 #include "adapters/backup/tail.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "adapters/backup/deletion.hpp"
 #include "adapters/backup/packed.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/number.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
@@ -106,12 +106,9 @@ class EntryReader {
     bool ended_ = false;
 };
 
-std::optional<std::int64_t> parse_number(std::string_view text) {
-    std::int64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc() || end != text.data() + text.size() || number <= 0)
-        return std::nullopt;
-    return number;
+std::optional<std::int64_t> positive_number(std::string_view text) {
+    const auto number = parse_number<std::int64_t>(text);
+    return number > 0 ? number : std::nullopt;
 }
 
 // The parts of FIRST-LAST.STAMP.tail.zst[.age]
@@ -125,8 +122,8 @@ std::optional<Piece> parse_piece(std::string_view name) {
     const std::string_view range = name.substr(0, dot);
     const std::size_t dash = range.find('-');
     if (dot == std::string_view::npos || dash == std::string_view::npos) return std::nullopt;
-    const auto first = parse_number(range.substr(0, dash));
-    const auto last = parse_number(range.substr(dash + 1));
+    const auto first = positive_number(range.substr(0, dash));
+    const auto last = positive_number(range.substr(dash + 1));
     const auto at = parse_utc(std::string(name.substr(dot + 1)));
     if (!first || !last || !at || *last < *first) return std::nullopt;
     piece.first = Revision{*first};

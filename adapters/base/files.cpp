@@ -82,8 +82,8 @@ Result<void> check_room(const fs::path& path, std::uint64_t bytes) {
                        path.string());
 }
 
-FileDescriptor::~FileDescriptor() {
-    if (number_ >= 0) ::close(number_);
+void FileDescriptor::reset() {
+    if (number_ >= 0) ::close(release());
 }
 
 Result<std::optional<std::string>> read_file(const fs::path& path, std::uint64_t size_max) {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "adapters/base/result.hpp"
@@ -29,14 +30,22 @@ Result<void> check_room(const std::filesystem::path& path, std::uint64_t bytes);
 // Owns a file descriptor and closes it. Negative: none.
 class FileDescriptor {
   public:
+    FileDescriptor() = default;
     explicit FileDescriptor(int number) : number_(number) {}
-    FileDescriptor(const FileDescriptor&) = delete;
-    FileDescriptor& operator=(const FileDescriptor&) = delete;
-    ~FileDescriptor();
+    FileDescriptor(FileDescriptor&& other) noexcept : number_(other.release()) {}
+    FileDescriptor& operator=(FileDescriptor&& other) noexcept {
+        std::swap(number_, other.number_);
+        return *this;
+    }
+    ~FileDescriptor() { reset(); }
+
     int get() const { return number_; }
+    explicit operator bool() const { return number_ >= 0; }
+    int release() { return std::exchange(number_, -1); }  // the caller closes it
+    void reset();
 
   private:
-    int number_;
+    int number_ = -1;
 };
 
 // Far more than any file that is read as a whole. Another program may have put a huge one in its

@@ -1,8 +1,11 @@
 #include "adapters/base/sha256.hpp"
 
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 
 #include <array>
+
+#include "core/base/check.hpp"
 
 namespace quorate {
 
@@ -29,6 +32,15 @@ std::string Sha256::finish() {
     context_->good =
         context_->good && EVP_DigestFinal_ex(context_->handle, digest.data(), nullptr) == 1;
     return context_->good ? std::string(digest.begin(), digest.end()) : std::string();
+}
+
+std::string hmac_sha256(std::string_view key, std::string_view message) {
+    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+    unsigned size = 0;
+    QUORATE_REQUIRE(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+                         reinterpret_cast<const unsigned char*>(message.data()), message.size(),
+                         digest.data(), &size) != nullptr);
+    return {digest.begin(), digest.begin() + size};
 }
 
 std::string hex_of(std::string_view bytes) {

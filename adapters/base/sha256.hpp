@@ -23,6 +23,9 @@ class Sha256 {
     std::unique_ptr<Context> context_;
 };
 
+// 32 bytes (RFC 2104).
+std::string hmac_sha256(std::string_view key, std::string_view message);
+
 // Two lower-case digits for each byte.
 std::string hex_of(std::string_view bytes);
 

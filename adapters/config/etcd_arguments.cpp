@@ -1,8 +1,8 @@
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/base/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string_view>
 
 namespace quorate::agent {
@@ -55,19 +55,11 @@ std::optional<std::string> value_of(std::string_view flag,
     return value;
 }
 
-std::optional<std::int64_t> whole_number(const std::string& text) {
-    std::int64_t number = 0;
-    const char* end = text.data() + text.size();
-    const auto [rest, error] = std::from_chars(text.data(), end, number);
-    if (error != std::errc() || rest != end) return std::nullopt;
-    return number;
-}
-
 }  // namespace
 
 std::optional<std::int64_t> named_quota(const std::vector<std::string>& arguments) {
     const auto value = value_of(quota_flag, arguments);
-    return value ? whole_number(*value) : std::nullopt;
+    return value ? parse_number<std::int64_t>(*value) : std::nullopt;
 }
 
 bool stops_gracefully(Version version, const std::vector<std::string>& arguments) {
@@ -107,7 +99,7 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra) {
                            "extraArgs");
     }
     const auto quota = value_of(quota_flag, extra);
-    if (quota && !whole_number(*quota))
+    if (quota && !parse_number<std::int64_t>(*quota))
         return refused(
             "--quota-backend-bytes: \"" + *quota +
                 "\" is not a number of bytes; etcd accepts no units: 4 GiB is 4294967296",

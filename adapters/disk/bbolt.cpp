@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "adapters/base/number.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/disk/file.hpp"
@@ -97,11 +97,8 @@ Result<Meta> read_metas(const File& file) {
 }
 
 std::optional<MemberId> parse_member_id(std::string_view digits) {
-    MemberId id;
-    const auto [end, error] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), id.value, 16);
-    if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-    return id;
+    const auto id = parse_number<std::uint64_t>(digits, 16);
+    return id ? std::optional(MemberId{*id}) : std::nullopt;
 }
 
 constexpr std::size_t version_size_max = 32;  // "3.6.0"
@@ -158,13 +155,7 @@ struct Element {
 // A page with its overflow, or the page image inside a small bucket's value.
 class Page {
   public:
-    // `at`: its offset in the file.
-    Page(std::string_view image, std::uint64_t at) : image_(image), at_(at) {}
-
-    // The offset in the file of bytes that lie in this page.
-    std::uint64_t offset_of(std::string_view part) const {
-        return at_ + static_cast<std::uint64_t>(part.data() - image_.data());
-    }
+    explicit Page(std::string_view image) : image_(image) {}
 
     std::uint16_t flags() const { return load_le16(image_.substr(8)); }
     std::size_t count() const { return load_le16(image_.substr(10)); }
@@ -199,7 +190,6 @@ class Page {
 
   private:
     std::string_view image_;
-    std::uint64_t at_;
 };
 
 class Walk {
@@ -237,7 +227,7 @@ class Walk {
     Result<void> walk_page(std::uint64_t id, Bucket& bucket, int depth) {
         if (depth > depth_max) return damaged(id, "exceeds the maximum tree depth");
         const auto image = QUORATE_TRY(read_page(id, static_cast<std::size_t>(depth)));
-        const Page page(image, id * meta_.page_size);
+        const Page page(image);
         if (page.flags() == branch_page) return walk_branch(id, page, bucket, depth);
         if (page.flags() == leaf_page) return walk_leaf(id, page, bucket, depth);
         return damaged(id, "is neither a branch page nor a leaf page");
@@ -304,16 +294,15 @@ class Walk {
             if (element->flags == bucket_element) {
                 if (bucket.kind != Bucket::Kind::top)
                     return damaged(id, "has a nested bucket, which etcd never creates");
-                QUORATE_TRY(walk_bucket(id, page, *element, depth));
+                QUORATE_TRY(walk_bucket(id, *element, depth));
             } else if (bucket.kind == Bucket::Kind::named) {
-                see_({bucket.name, element->key, element->value, page.offset_of(element->value)});
+                see_({bucket.name, element->key, element->value});
             }
         }
         return {};
     }
 
-    Result<void> walk_bucket(std::uint64_t id, const Page& parent, const Element& element,
-                             int depth) {
+    Result<void> walk_bucket(std::uint64_t id, const Element& element, int depth) {
         if (element.value.size() < bucket_header_size) return damaged(id, "has a malformed bucket");
         Bucket bucket{.kind = Bucket::Kind::named,
                       .name = std::string(element.key),
@@ -325,7 +314,7 @@ class Walk {
         }
         if (root != 0) return walk_page(root, bucket, depth + 1);
         const std::string_view image = element.value.substr(bucket_header_size);
-        const Page page(image, parent.offset_of(image));
+        const Page page(image);
         if (depth > depth_max || image.size() < page_header_size || page.flags() != leaf_page) {
             return damaged(id, "has a malformed inline bucket");
         }

@@ -42,7 +42,6 @@ struct DbRecord {
     std::string_view bucket;
     std::string_view key;
     std::string_view value;
-    std::uint64_t value_at = 0;  // its offset in the file
 };
 // Gets each record of each bucket, in the order of the keys.
 using SeeRecord = std::function<void(const DbRecord&)>;

@@ -1,11 +1,11 @@
 #include "adapters/disk/membership.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "adapters/base/number.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/json/reader.hpp"
 
@@ -52,11 +52,8 @@ Member member_of(const Json& attributes) {
 }
 
 std::optional<MemberId> parse_hex(const std::string& digits) {
-    MemberId id;
-    const char* end = digits.data() + digits.size();
-    const auto [stopped, error] = std::from_chars(digits.data(), end, id.value, 16);
-    if (error != std::errc() || stopped != end) return std::nullopt;
-    return id;
+    const auto id = parse_number<std::uint64_t>(digits, 16);
+    return id ? std::optional(MemberId{*id}) : std::nullopt;
 }
 
 class Store {

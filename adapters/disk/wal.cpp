@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <optional>
 #include <string_view>
 
+#include "adapters/base/number.hpp"
 #include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/disk/file.hpp"
@@ -39,18 +39,10 @@ struct SegmentName {
     std::uint64_t first_index = 0;
 };
 
-std::optional<std::uint64_t> parse_hex16(std::string_view digits) {
-    std::uint64_t value = 0;
-    const auto [end, error] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-    return value;
-}
-
 std::optional<SegmentName> parse_segment_name(std::string_view name) {
     if (name.size() != 37 || name[16] != '-' || name.substr(33) != ".wal") return std::nullopt;
-    const auto sequence = parse_hex16(name.substr(0, 16));
-    const auto first_index = parse_hex16(name.substr(17, 16));
+    const auto sequence = parse_number<std::uint64_t>(name.substr(0, 16), 16);
+    const auto first_index = parse_number<std::uint64_t>(name.substr(17, 16), 16);
     if (!sequence || !first_index) return std::nullopt;
     return SegmentName{.sequence = *sequence, .first_index = *first_index};
 }

@@ -11,9 +11,8 @@ inline constexpr const char* pod_data_dir = "/data";  // the volume of the pod, 
 // Its journal, on the volume of the pod. A pod cannot read the journals of
 // other replicas.
 inline constexpr const char* pod_journal_dir = "/data/journal";
-inline constexpr const char* pod_pki_dir = "/data/pki/etcd";             // on the volume
-inline constexpr const char* pod_etcd_log = "/data/log/etcd.log";        // on the volume
-inline constexpr const char* pod_client_url = "https://127.0.0.1:2379";  // of its own etcd
+inline constexpr const char* pod_pki_dir = "/data/pki/etcd";       // on the volume
+inline constexpr const char* pod_etcd_log = "/data/log/etcd.log";  // on the volume
 // The port where the agent of every pod serves its HTTP pages.
 inline constexpr std::uint16_t pod_pages_port = 2381;
 

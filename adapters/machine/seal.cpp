@@ -1,8 +1,6 @@
 #include "adapters/machine/seal.hpp"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 #include <cctype>
@@ -11,6 +9,7 @@
 #include <vector>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/sha256.hpp"
 #include "adapters/json/reader.hpp"
 #include "core/wire/record.hpp"
 
@@ -20,30 +19,12 @@ namespace {
 // Far beyond what any cluster writes. Each change adds one, and none is possible after the highest.
 constexpr RecordRevision revision_max{1ULL << 62};
 
-std::string hmac(const std::string& key, std::string_view text) {
-    unsigned char bytes[EVP_MAX_MD_SIZE];
-    unsigned int size = 0;
-    ::HMAC(::EVP_sha256(), key.data(), static_cast<int>(key.size()),
-           reinterpret_cast<const unsigned char*>(text.data()), text.size(), bytes, &size);
-    return {reinterpret_cast<const char*>(bytes), size};
-}
-
-std::string in_hex(const std::string& bytes) {
-    constexpr char digits[] = "0123456789abcdef";
-    std::string text;
-    for (const char byte : bytes) {
-        text += digits[static_cast<unsigned char>(byte) >> 4];
-        text += digits[static_cast<unsigned char>(byte) & 15];
-    }
-    return text;
-}
-
 // A stored record is the signed bytes, then `mac_begins`, 64 hexadecimal digits and `mac_ends`.
 constexpr std::string_view mac_begins = ",\n \"mac\": \"";
 constexpr std::string_view mac_ends = "\"\n}";
 
 std::string signature_of(std::string_view signed_bytes, const std::string& key) {
-    return std::string(mac_begins) + in_hex(hmac(key, signed_bytes)) + std::string(mac_ends);
+    return std::string(mac_begins) + hex_of(hmac_sha256(key, signed_bytes)) + std::string(mac_ends);
 }
 
 bool is_signed_with(std::string_view text, const std::string& key) {
@@ -79,7 +60,7 @@ struct Seal::Shared {
             std::string secret = text->value_or("");
             // A Secret and a file may differ in their line ends.
             std::erase_if(secret, [](unsigned char c) { return std::isspace(c) != 0; });
-            if (!secret.empty()) keys.push_back(hmac(secret, "quorate cluster record"));
+            if (!secret.empty()) keys.push_back(hmac_sha256(secret, "quorate cluster record"));
         }
         if (keys.empty())
             return unavailable("is missing; the cluster record is signed with it", files.front());

@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/base/files.hpp"
 #include "adapters/process/classify.hpp"
 #include "adapters/process/open_files.hpp"
 #include "adapters/process/output_spool.hpp"
@@ -28,31 +29,9 @@ constexpr int kDrainMax = 64;  // reads after its end; a grandchild may hold the
 constexpr Span kSpoolPeriod = milliseconds(100);
 constexpr Span kQuietSpoolPeriod = seconds(1);
 
-class Fd {
-  public:
-    Fd() = default;
-    explicit Fd(int fd) : fd_(fd) {}
-    Fd(Fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-    Fd& operator=(Fd&& other) noexcept {
-        std::swap(fd_, other.fd_);
-        return *this;
-    }
-    ~Fd() { reset(); }
-
-    int get() const { return fd_; }
-    int release() { return std::exchange(fd_, -1); }
-    void reset() {
-        if (fd_ >= 0) ::close(release());
-    }
-    explicit operator bool() const { return fd_ >= 0; }
-
-  private:
-    int fd_ = -1;
-};
-
 struct Pipe {
-    Fd read;
-    Fd write;
+    FileDescriptor read;
+    FileDescriptor write;
 };
 
 std::string error_text(int error) { return std::generic_category().message(error); }
@@ -64,10 +43,12 @@ tl::unexpected<Failure> cannot(const std::string& what, int error, const std::st
 Result<Pipe> make_pipe() {
     std::array<int, 2> fds{};
     if (::pipe2(fds.data(), O_CLOEXEC) != 0) return cannot("create a pipe", errno, "pipe2");
-    return Pipe{Fd(fds[0]), Fd(fds[1])};
+    return Pipe{FileDescriptor(fds[0]), FileDescriptor(fds[1])};
 }
 
-Fd open_pidfd(pid_t pid) { return Fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))); }
+FileDescriptor open_pidfd(pid_t pid) {
+    return FileDescriptor(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
+}
 
 // For execve: pointers into strings that outlive the call.
 std::vector<char*> pointers(std::vector<std::string>& strings) {
@@ -146,7 +127,7 @@ void kill_and_reap(pid_t pid) {
 }
 
 // 0 when the exec succeeded: the pipe closes without data.
-int read_failure(const Fd& from) {
+int read_failure(const FileDescriptor& from) {
     int error = 0;
     ssize_t got = 0;
     do {
@@ -157,8 +138,8 @@ int read_failure(const Fd& from) {
 
 struct Started {
     pid_t pid = 0;
-    Fd pidfd;
-    Fd output;
+    FileDescriptor pidfd;
+    FileDescriptor output;
 };
 
 Result<void> record(const Spec& spec, pid_t pid) {
@@ -170,9 +151,9 @@ Result<void> record(const Spec& spec, pid_t pid) {
 
 Result<Pipe> output_of(const Spec& spec, const std::optional<OutputSpool>& spool) {
     if (!spool) return spec.output == Output::kept ? make_pipe() : Pipe{};
-    Fd file(spool->open_for_process());
+    FileDescriptor file(spool->open_for_process());
     if (!file) return cannot("create the file for the output", errno, spec.pid_file.parent_path());
-    return Pipe{Fd(), std::move(file)};
+    return Pipe{FileDescriptor(), std::move(file)};
 }
 
 Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
@@ -181,9 +162,9 @@ Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
         return cannot("create a pipe", errno, "socketpair");
-    const Pipe gate{Fd(ends[0]), Fd(ends[1])};
+    const Pipe gate{FileDescriptor(ends[0]), FileDescriptor(ends[1])};
     auto failure = make_pipe();
-    const Fd input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    const FileDescriptor input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
     if (!output) return tl::unexpected<Failure>(output.error());
     if (!failure) return tl::unexpected<Failure>(failure.error());
     if (!input) return cannot("open", errno, "/dev/null");
@@ -209,7 +190,7 @@ Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
         kill_and_reap(pid);
         return refused("cannot run: " + error_text(error), spec.program.string());
     }
-    Fd pidfd = open_pidfd(pid);
+    FileDescriptor pidfd = open_pidfd(pid);
     if (!pidfd) {
         const int error = errno;
         kill_and_reap(pid);

@@ -1,8 +1,6 @@
 #include "adapters/servers/token.hpp"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 #include <array>
@@ -24,22 +22,13 @@ constexpr std::string_view cluster_prefix = "quorate-";
 constexpr std::size_t cluster_digits = 12;
 constexpr std::size_t secret_digits = 32;
 
-std::string hmac(std::string_view key, std::string_view message) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-    unsigned size = 0;
-    QUORATE_REQUIRE(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                         reinterpret_cast<const unsigned char*>(message.data()), message.size(),
-                         digest.data(), &size) != nullptr);
-    return {digest.begin(), digest.begin() + size};
-}
-
 std::string random_digits(std::size_t count) {
     const std::array<std::uint64_t, 2> bits{random_number(), random_number()};
     return hex_of({reinterpret_cast<const char*>(bits.data()), sizeof bits}).substr(0, count);
 }
 
 std::string proof_of(const Token& token, std::string_view packet, std::string_view answers) {
-    return hmac(token.text, "proof " + hex_of(answers) + " " + std::string(packet));
+    return hmac_sha256(token.text, "proof " + hex_of(answers) + " " + std::string(packet));
 }
 
 }  // namespace
@@ -81,7 +70,8 @@ Token new_token(const std::string& cluster) {
 Token short_lived_token(const std::string& long_lived, const std::string& cluster, Instant ends) {
     const std::int64_t whole = ends.us / seconds(1).us;
     const std::string end = std::to_string(whole);
-    const std::string secret = hex_of(hmac(long_lived, "token " + end)).substr(0, secret_digits);
+    const std::string secret =
+        hex_of(hmac_sha256(long_lived, "token " + end)).substr(0, secret_digits);
     return {cluster + "." + secret + "." + end, cluster, Instant{} + seconds(whole)};
 }
 

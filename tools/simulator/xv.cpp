@@ -11,6 +11,7 @@
 
 #include "core/rules/etcd_versions.hpp"
 #include "sim/xv/model.hpp"
+#include "tools/simulator/life_arguments.hpp"
 #include "tools/xv/real.hpp"
 
 namespace quorate::cli {
@@ -25,13 +26,6 @@ using sim::xv::Trace;
 using sim::xv::Yield;
 
 constexpr int exit_discrepancy = 15;
-
-std::string text_in(const fs::path& path) {
-    std::ifstream file(path);
-    std::stringstream text;
-    text << file.rdbuf();
-    return text.str();
-}
 
 // The first observing step at which the traces differ.
 std::string difference(const Scenario& scenario, const Trace& real, const Yield& yield) {
@@ -143,7 +137,7 @@ void rewrite(const XvOptions& options, const XvReport& report) {
     for (const fs::path& path : options.files) {
         const auto of = seen.find(path.stem());
         if (of == seen.end()) continue;
-        const std::string text = sim::xv::rewritten(text_in(path), of->second);
+        const std::string text = sim::xv::rewritten(text_in(path).value_or(""), of->second);
         std::ofstream(path) << text;
     }
 }
@@ -161,7 +155,7 @@ XvReport run_xv(const XvOptions& options, const std::atomic<bool>& stop,
                 const OnXvResult& on_progress) {
     std::vector<Scenario> scenarios;
     for (const fs::path& path : options.files)
-        scenarios.push_back(sim::xv::parse(path.stem(), text_in(path)));
+        scenarios.push_back(sim::xv::parse(path.stem(), text_in(path).value_or("")));
     XvReport report;
     std::mutex mutex;
     std::atomic<std::size_t> next = 0;

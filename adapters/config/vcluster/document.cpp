@@ -3,12 +3,12 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <optional>
 #include <unordered_set>
 #include <utility>
 
+#include "adapters/base/number.hpp"
 #include "adapters/config/yaml_reader.hpp"
 
 namespace quorate::vcluster {
@@ -28,12 +28,7 @@ bool is_one_of(const std::string& word, std::initializer_list<const char*> words
 
 template <class Number>
 std::optional<Number> number_in(const std::string& text) {
-    Number number{};
-    const char* begin = text.data() + (text.starts_with("+") ? 1 : 0);
-    const char* end = text.data() + text.size();
-    const auto [at, error] = std::from_chars(begin, end, number);
-    if (error != std::errc() || at != end) return std::nullopt;
-    return number;
+    return parse_number<Number>(text.substr(text.starts_with("+") ? 1 : 0));
 }
 
 // A plain scalar by YAML 1.1, which Helm uses: yes and on are true, too.

@@ -183,8 +183,7 @@ Result<void> check_backup_store(const BackupPlan& plan) {
 
 // nullopt: the file is damaged, and the change names no store to begin again with.
 Result<std::optional<BackupPlan>> remembered_backup(const Layout& layout,
-                                                    const BackupChange& change,
-                                                    const BackupChange& older, const Warn& warn) {
+                                                    const BackupChange& change, const Warn& warn) {
     const auto read = agent::read_backup_settings(backup_settings_file(layout));
     const auto credentials = agent::read_credentials(backup_credentials_directory(layout));
     if (!credentials) return tl::unexpected(credentials.error());
@@ -196,8 +195,7 @@ Result<std::optional<BackupPlan>> remembered_backup(const Layout& layout,
     if (!read) warn(text_of(read.error()) + "; the earlier settings of the backup are lost");
     if (!read && change.store.empty() && change.enabled != false)
         return std::optional<BackupPlan>();
-    apply_backup_change(older, plan.settings);
-    plan.is_changed = !read || plan.settings != BackupSettings();
+    plan.is_changed = !read;
     if (read && !plan.settings.enabled && !change.enabled && present(layout.spool()))
         warn("the backup is off: " + layout.spool().string() + " shows that there was one, but " +
              backup_settings_file(layout).string() +
@@ -226,9 +224,8 @@ BackupChange backup_change_of(const agent::Choices& choices) {
     return change;
 }
 
-Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn,
-                               const BackupChange& older) {
-    const auto remembered = remembered_backup(layout, change, older, warn);
+Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn) {
+    const auto remembered = remembered_backup(layout, change, warn);
     if (!remembered) return tl::unexpected(remembered.error());
     if (!*remembered && change.tolerates_outage) return BackupPlan();
     const BackupPlan before = remembered->value_or(BackupPlan());

@@ -48,9 +48,8 @@ struct BackupPlan {
 
 // Applies the change to what D remembers, takes the store's variables from this process, and
 // checks the result: its values, its keys by encrypting with them, and a new store by writing to
-// it. Changes nothing in D. `older`: the settings of a release that kept them in setup.json.
-Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn,
-                               const BackupChange& older = {});
+// it. Changes nothing in D.
+Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn);
 Result<void> save_backup(const Layout& layout, const BackupPlan& plan);
 
 // "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.

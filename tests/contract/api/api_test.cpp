@@ -52,26 +52,6 @@ TEST_F(Api, StatusIsWhatTheHandlerSays) {
     EXPECT_EQ(*status, R"({"self":1})");
 }
 
-TEST_F(Api, DecisionsComeBackWholeAndAsAsked) {
-    std::uint32_t asked_last = 0;
-    std::optional<EventSeq> asked_event;
-    Handlers handlers;
-    handlers.recent = [&](std::uint32_t last, std::optional<EventSeq> event) {
-        asked_last = last;
-        asked_event = event;
-        return Result<std::vector<Explained>>(std::vector{decision(7), decision(8)});
-    };
-    const auto server = serve(handlers);
-    Client client(socket);
-    const auto recent = client.recent(5, std::nullopt, patience);
-    ASSERT_TRUE(recent) << recent.error().what;
-    EXPECT_EQ(*recent, (std::vector{decision(7), decision(8)}));
-    EXPECT_EQ(asked_last, 5U);
-    EXPECT_EQ(asked_event, std::nullopt);
-    ASSERT_TRUE(client.recent(1, EventSeq{8}, patience));
-    EXPECT_EQ(asked_event, EventSeq{8});
-}
-
 TEST_F(Api, WhatIsSetAsideIsListedOnceTheNamedFoldersAreGone) {
     std::vector<fs::path> purged;
     Handlers handlers;
@@ -84,18 +64,6 @@ TEST_F(Api, WhatIsSetAsideIsListedOnceTheNamedFoldersAreGone) {
     ASSERT_TRUE(left) << left.error().what;
     EXPECT_EQ(*left, "[]");
     EXPECT_EQ(purged, (std::vector<fs::path>{"/data/set-aside/a", "/data/b"}));
-}
-
-TEST_F(Api, MoreDecisionsThanTheBoundAreNotAskedFor) {
-    std::uint32_t asked = 0;
-    Handlers handlers;
-    handlers.recent = [&](std::uint32_t last, std::optional<EventSeq>) {
-        asked = last;
-        return Result<std::vector<Explained>>(std::vector<Explained>());
-    };
-    const auto server = serve(handlers);
-    ASSERT_TRUE(Client(socket).recent(1'000'000, std::nullopt, patience));
-    EXPECT_EQ(asked, recent_max);
 }
 
 TEST_F(Api, ARefusalCarriesItsWords) {
@@ -114,21 +82,14 @@ TEST_F(Api, ARefusalCarriesItsWords) {
               std::string::npos);
 }
 
-TEST_F(Api, PlanAndExportReachTheirHandlers) {
-    fs::path written;
+TEST_F(Api, APlanReachesItsHandler) {
     Handlers handlers;
     handlers.recover_plan = [] { return Result<std::string>(R"({"token":"t"})"); };
-    handlers.export_journal = [&](const fs::path& path) -> Result<void> {
-        written = path;
-        return {};
-    };
     const auto server = serve(handlers);
     Client client(socket);
     const auto plan = client.recover_plan(patience);
     ASSERT_TRUE(plan);
     EXPECT_EQ(*plan, R"({"token":"t"})");
-    EXPECT_TRUE(client.export_journal("/tmp/somewhere", patience));
-    EXPECT_EQ(written, "/tmp/somewhere");
 }
 
 TEST_F(Api, WhatTheAgentCannotAnswerIsRefused) {
@@ -274,9 +235,7 @@ TEST_F(Api, AFollowerGetsDecisionsInOrderAndEndsWithTheAgent) {
 
 TEST_F(Api, AFollowerFirstGetsWhatCameSinceItLastListened) {
     Handlers handlers;
-    handlers.recent = [](std::uint32_t, std::optional<EventSeq>) {
-        return Result<std::vector<Explained>>(std::vector{decision(7), decision(8), decision(9)});
-    };
+    handlers.recent = [] { return std::vector{decision(7), decision(8), decision(9)}; };
     auto server = serve(handlers);
     Client client(socket);
     std::vector<Explained> received;

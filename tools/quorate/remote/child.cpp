@@ -13,6 +13,7 @@
 #include <csignal>
 #include <system_error>
 
+#include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
 #include "adapters/config/settings.hpp"
 
@@ -23,35 +24,30 @@ namespace {
 // left behind.
 class Memory final {
   public:
-    explicit Memory(const char* name) : fd_(::memfd_create(name, MFD_CLOEXEC)) {}
-    Memory(const Memory&) = delete;
-    Memory& operator=(const Memory&) = delete;
-    ~Memory() {
-        if (fd_ >= 0) ::close(fd_);
-    }
+    explicit Memory(const char* name) : file_(::memfd_create(name, MFD_CLOEXEC)) {}
 
-    int fd() const { return fd_; }
+    int fd() const { return file_.get(); }
 
     bool fill(std::string_view text) const {
         for (; !text.empty();) {
-            const ssize_t written = ::write(fd_, text.data(), text.size());
+            const ssize_t written = ::write(fd(), text.data(), text.size());
             if (written <= 0) return false;
             text.remove_prefix(static_cast<std::size_t>(written));
         }
-        return ::lseek(fd_, 0, SEEK_SET) == 0;
+        return ::lseek(fd(), 0, SEEK_SET) == 0;
     }
 
     std::string content() const {
         std::string text;
         char buffer[65536];
-        ::lseek(fd_, 0, SEEK_SET);
-        for (ssize_t n = 0; (n = ::read(fd_, buffer, sizeof buffer)) > 0;)
+        ::lseek(fd(), 0, SEEK_SET);
+        for (ssize_t n = 0; (n = ::read(fd(), buffer, sizeof buffer)) > 0;)
             text.append(buffer, static_cast<std::size_t>(n));
         return text;
     }
 
   private:
-    int fd_;
+    FileDescriptor file_;
 };
 
 std::string last_error() { return std::generic_category().message(errno); }

@@ -18,7 +18,6 @@ constexpr std::uint32_t default_replicas = 3;
 
 // The backup is kept apart from the other settings (backup_setup.hpp), so it leaves `choices`.
 Result<machine::BackupPlan> settle_backup(const std::string& wanted, const machine::Layout& layout,
-                                          const std::optional<machine::Setup>& before,
                                           agent::Choices& choices) {
     if (!wanted.empty()) choices.backup_store = wanted;
     machine::BackupChange change = machine::backup_change_of(choices);
@@ -27,9 +26,7 @@ Result<machine::BackupPlan> settle_backup(const std::string& wanted, const machi
          {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
           &choices.backup_drill, &choices.backup_encrypt_to})
         setting->clear();
-    return plan_backup(
-        layout, change, warn,
-        before ? machine::backup_change_of(before->choices) : machine::BackupChange());
+    return plan_backup(layout, change, warn);
 }
 
 // Applies --unset and --set to the earlier assignments.
@@ -195,7 +192,7 @@ Result<void> plan_settings(const UpArguments& arguments,
                                                setup.choices, plan.layout.root()));
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(setup.assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
-    plan.backup = QUORATE_TRY(settle_backup(arguments.backup, plan.layout, before, setup.choices));
+    plan.backup = QUORATE_TRY(settle_backup(arguments.backup, plan.layout, setup.choices));
     if (const agent::BackupSettings& settings = plan.backup.settings;
         !arguments.from.private_key.empty() && settings.enabled && settings.encrypt_to.empty())
         return refused(

@@ -2,9 +2,10 @@
 
 #include <fcntl.h>
 #include <unistd.h>
-#include <ctime>
 #include <functional>
 #include <iostream>
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/client_env.hpp"
 #include "adapters/places/machine/supervisor.hpp"
 #include "adapters/process/log_file.hpp"
@@ -74,14 +75,7 @@ Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
     process::LogFile log(plan.layout.up_log(), process::kLogMax);
     supervise(
         plan,
-        [&](const std::string& line) {
-            char stamp[40];
-            const std::time_t now = std::time(nullptr);
-            std::tm parts{};
-            ::gmtime_r(&now, &parts);
-            std::strftime(stamp, sizeof stamp, "%Y-%m-%dT%H:%M:%SZ ", &parts);
-            log.append(stamp + line + "\n");
-        },
+        [&](const std::string& line) { log.append(utc_text(clock::wall()) + " " + line + "\n"); },
         [&] {
             if (::write(ends[1], "+", 1) < 0)
                 warn("the command that started this background process has exited");
