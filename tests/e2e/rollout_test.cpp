@@ -85,6 +85,15 @@ TEST_F(RollingRestart, MovesLeadershipOnce) {
     EXPECT_EQ(cluster().serving_client()->status(seconds(10)).term.value, before.value + 1);
 }
 
+TEST_F(RollingRestart, IsLeftOutOnlyIfEveryReplicaRunsTheWantedEtcd) {
+    form_of(1);
+    const Words back{"upgrade", "--etcd", cluster().etcd()};
+    EXPECT_TRUE(says(cluster().command(back).out, "no replica needs a restart"));
+    must({"upgrade", "--etcd", marked_etcd(), "--replica", "0"});
+    must(back);
+    EXPECT_EQ(running_with("--max-wals=77", 1), 0);
+}
+
 TEST_F(RollingRestart, EndsWithoutItsCommandAndDespiteAKilledAgent) {
     form_of(3);
     begin({"set", "snapshot_count=777"}).kill();

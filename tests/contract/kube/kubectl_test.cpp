@@ -79,6 +79,15 @@ class KubectlQuorate : public testing::Test {
         ASSERT_TRUE(
             shared_server().client()->create({"v1", "services", space, name}, service, patience));
     }
+    void give_the_backup_a_key() {
+        make_statefulset("one");
+        must_kubectl(
+            {"create", "configmap", "one-config",
+             R"(--from-literal=backup.json={"enabled":true,"store":"s3://b/p","secret":"key",)"
+             R"("environment":{"AWS_ENDPOINT_URL":"gopher://of-the-backup"}})"});
+        must_kubectl({"create", "secret", "generic", "key", "--from-literal=AWS_ACCESS_KEY_ID=a",
+                      "--from-literal=AWS_SECRET_ACCESS_KEY=b"});
+    }
     Json statefulset(const std::string& name) {
         return Json::parse(must_kubectl({"get", "statefulset", name, "--output", "json"}));
     }
@@ -162,15 +171,21 @@ TEST_F(KubectlQuorate, TheStoreOfTheBackupIsTheDefault) {
 
 // The store fails at its endpoint, so it has got that, and a key before.
 TEST_F(KubectlQuorate, WithoutCredentialsOfItsOwnItTakesThoseOfTheBackup) {
-    make_statefulset("one");
-    must_kubectl({"create", "configmap", "one-config",
-                  R"(--from-literal=backup.json={"enabled":true,"store":"s3://b/p","secret":"key",)"
-                  R"("environment":{"AWS_ENDPOINT_URL":"gopher://of-the-backup"}})"});
-    must_kubectl({"create", "secret", "generic", "key", "--from-literal=AWS_ACCESS_KEY_ID=a",
-                  "--from-literal=AWS_SECRET_ACCESS_KEY=b"});
+    give_the_backup_a_key();
     EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("AWS_ENDPOINT_URL"));
     EXPECT_THAT(quorate({"snapshot", "list", "s3://b/p"}).err, HasSubstr("AWS_ENDPOINT_URL"));
     EXPECT_THAT(quorate({"snapshot", "list", "s3://other/p"}).err, HasSubstr("needs AWS_ACCESS"));
+}
+
+TEST_F(KubectlQuorate, TheKeyOfTheBackupDoesNotReachKubectl) {
+    give_the_backup_a_key();
+    std::ofstream(dir / "kubectl")
+        << "#!/bin/sh\n[ -z \"$AWS_ACCESS_KEY_ID\" ] && exec kubectl \"$@\"\n"
+        << ": >" << (dir / "leaked") << "\n";
+    fs::permissions(dir / "kubectl", fs::perms::owner_all);
+    const Ran ran = quorate({"restore", "plan", "--kubectl", dir / "kubectl"});
+    EXPECT_FALSE(fs::exists(dir / "leaked"));
+    EXPECT_THAT(ran.err, HasSubstr("AWS_ENDPOINT_URL"));
 }
 
 TEST_F(KubectlQuorate, DamagedSettingsOfTheBackupDoNotMeanThatThereIsNone) {

@@ -13,6 +13,7 @@
 #include <csignal>
 #include <system_error>
 
+#include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
 #include "adapters/config/settings.hpp"
@@ -83,6 +84,11 @@ int reap(pid_t pid) {
 
 }  // namespace
 
+const std::vector<std::string>& environment_of_kubectl() {
+    static const std::vector<std::string> first = whole_environment();
+    return first;
+}
+
 Result<Ran> run(const Child& child, Span deadline) {
     const std::string& program = child.command.front();
     const Memory in("in");
@@ -93,7 +99,9 @@ Result<Ran> run(const Child& child, Span deadline) {
     const auto pid = spawn({.command = child.command,
                             .input = child.in >= 0 ? child.in : in.fd(),
                             .output = child.out >= 0 ? child.out : out.fd(),
-                            .errors = err.fd()});
+                            .errors = err.fd(),
+                            .variables = environment_of_kubectl(),
+                            .inherits_variables = false});
     if (!pid)
         return refused("cannot be started (" + pid.error().message() +
                            "); specify a working kubectl with --kubectl PATH",

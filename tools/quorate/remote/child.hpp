@@ -23,7 +23,11 @@ struct Child {
     int in = -1;  // descriptor that it reads instead of `input`; it stays open in the caller
 };
 
-// Runs it with this program's environment. Refused: it cannot be started. Unavailable: it had not
+// This program's environment at the first call. A key for a store that is set later must not reach
+// kubectl, whose credential plugins would log in with it.
+const std::vector<std::string>& environment_of_kubectl();
+
+// Runs it with that environment. Refused: it cannot be started. Unavailable: it had not
 // ended at the deadline, and was killed. A download gets that time again for as long as the file
 // `out` grows. May be called from several threads at once.
 Result<Ran> run(const Child& child, Span deadline);

@@ -11,6 +11,7 @@
 #include <csignal>
 
 #include "adapters/base/spawn.hpp"
+#include "tools/quorate/remote/child.hpp"
 #include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli::kubectl {
@@ -49,7 +50,11 @@ Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
         return refused("cannot create a pipe for its output", command.front());
-    const auto pid = spawn({.command = command, .output = ends[1], .errors = ends[1]});
+    const auto pid = spawn({.command = command,
+                            .output = ends[1],
+                            .errors = ends[1],
+                            .variables = environment_of_kubectl(),
+                            .inherits_variables = false});
     ::close(ends[1]);
     if (!pid) {
         ::close(ends[0]);

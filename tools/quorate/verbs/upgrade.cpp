@@ -43,7 +43,7 @@ class Upgrade {
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
         if (running.empty()) return restart_once();
-        if (status->phase == agent::Phase::steady && wanted().path == current_etcd_ &&
+        if (status->phase == agent::Phase::steady && is_set_everywhere_ &&
             std::ranges::count(running, wanted().version) == std::ssize(running))
             return leave_as_it_is();
         std::vector<Version> available;
@@ -68,10 +68,10 @@ class Upgrade {
         if (arguments_.etcd.empty() && !is_server(target_.layout()))
             return refused("is required: name the etcd to switch to", "--etcd");
         const machine::Setup setup = QUORATE_TRY(kept_setup(target_.layout()));
-        current_etcd_ = setup.etcd;
         etcd_arguments_ = setup.choices.etcd_arguments;
         const std::string named = arguments_.etcd.empty() ? setup.etcd.string() : arguments_.etcd;
         binaries_.push_back(QUORATE_TRY(process::find_etcd(named)));
+        is_set_everywhere_ = setup.etcd == wanted().path && setup.etcd_of.empty();
         for (const std::string& path : arguments_.through)
             binaries_.push_back(QUORATE_TRY(process::find_etcd(path)));
         std::ranges::copy(process::bundled_etcds(), std::back_inserter(binaries_));
@@ -160,7 +160,7 @@ class Upgrade {
     MachineRemote& target_;
     Span timeout_;
     std::vector<EtcdBinary> binaries_;  // the wanted one, then those that may be used on the way
-    std::filesystem::path current_etcd_;
+    bool is_set_everywhere_ = false;    // every replica is meant to run the wanted binary
     std::vector<std::string> etcd_arguments_;
 };
 
