@@ -33,7 +33,7 @@ const (
 	soakVolumeSize = "size=1g"
 )
 
-// These limits are small, so that the cluster reaches each of them in the first half of a soak.
+// These limits are small, so that a soak can reach them.
 var soakSettings = []string{"journal_bytes_max=1MiB", "quota=128MiB", "backup_schedule=5m"}
 
 // Writers overwrite a fixed set of keys with rising numbers, about 50 times a second in all.

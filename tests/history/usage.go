@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,7 +22,7 @@ type Resource struct {
 	name string
 	// The peak of the last third may pass the earlier peak by a tenth, and by this much more.
 	slack float64
-	// Not 0: it is meant to grow up to this documented limit, which a soak need not reach.
+	// Not 0: it is meant to grow up to this limit, which a soak need not reach.
 	limit float64
 }
 
@@ -30,7 +31,10 @@ var resources = []Resource{
 	{name: "supervisor MiB", slack: 1}, {name: "supervisor files", slack: 2},
 	{name: "agent MiB", slack: 2}, {name: "agent files", slack: 2}, {name: "agent threads", slack: 2},
 	{name: "backup MiB", slack: 2}, {name: "backup files", slack: 2},
-	{name: "journal MiB", slack: 1}, {name: "set-aside MiB", slack: 1},
+	// Each start of an agent adds table files, of which RocksDB keeps at most 32 open. It allocates
+	// up to 8 MiB ahead, beyond journal_bytes_max.
+	{name: "open table files", limit: 32}, {name: "journal MiB", limit: 1 + 8},
+	{name: "set-aside MiB", slack: 1},
 	{name: "etcd.log MiB", limit: 48}, {name: "other logs MiB", limit: 48},
 	{name: "spool MiB", slack: 1}, {name: "cluster folder MiB", slack: 1},
 }
@@ -67,7 +71,12 @@ func (c *Cluster) usage() Usage {
 		if match := anonymousMemory.FindSubmatch(status); match != nil {
 			usage.note(kind+" MiB", must(strconv.ParseFloat(string(match[1]), 64))/1024)
 		}
-		usage.note(kind+" files", float64(len(files)))
+		others := slices.DeleteFunc(slices.Clone(files), func(file fs.DirEntry) bool {
+			path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%s", pid, file.Name()))
+			return strings.HasSuffix(path, ".sst")
+		})
+		usage.note(kind+" files", float64(len(others)))
+		usage.note("open table files", float64(len(files)-len(others)))
 		usage.note(kind+" threads", float64(len(threads)))
 	}
 	for ordinal := range replicasMax {
