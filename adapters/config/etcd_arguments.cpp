@@ -1,9 +1,10 @@
 #include "adapters/config/etcd_arguments.hpp"
-#include "adapters/base/number.hpp"
 
 #include <algorithm>
 #include <array>
 #include <string_view>
+
+#include "adapters/base/number.hpp"
 
 namespace quorate::agent {
 namespace {
