@@ -119,6 +119,14 @@ bool is_sole_member(const Facts& facts) {
         });
 }
 
+bool no_other_holds_data(const Facts& facts) {
+    const ClusterRecord& record = *facts.record;
+    return std::none_of(record.replicas.begin(), record.replicas.end(), [&](const auto& other) {
+        return other.first != facts.settings.self && other.second.claim == VolumeClaim::holding &&
+               is_member(record, other.first, other.second);
+    });
+}
+
 bool awaits_reattachment(const State& state) {
     return state.facts.found_etcd && state.replica.phase != ReplicaPhase::serving;
 }

@@ -75,6 +75,8 @@ bool is_founder(const ClusterRecord& record, Ordinal ordinal);
 // This replica has the only member that the record names. No other member could admit it again, so
 // its data stays where it is.
 bool is_sole_member(const Facts& facts);
+// Every other member has asked to be admitted anew, because its volume is empty. Needs a record.
+bool no_other_holds_data(const Facts& facts);
 
 // An etcd was found running and is not reattached yet. The report of the volume is needed to judge
 // it.

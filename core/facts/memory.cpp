@@ -99,14 +99,17 @@ void add_voters_since(ClusterRecord& record, const Facts& facts) {
     }
 }
 
+bool volume_shows_an_election(const Facts& facts, const ClusterRecord& record) {
+    const auto& disk = facts.disk;
+    return disk && disk->last.index.value > record.founders.size() && disk->identity &&
+           disk->identity->epoch == record.epoch && !disk->members.empty();
+}
+
 ClusterRecord with_starts_since(ClusterRecord record, const Facts& facts) {
     const DiskReport& disk = *facts.disk;
     const bool elected = disk.last.index.value > record.founders.size();
-    const bool same_epoch = disk.identity && disk.identity->epoch == record.epoch;
-    if (elected && same_epoch && !disk.members.empty()) {
+    if (volume_shows_an_election(facts, record)) {
         add_voters_since(record, facts);
-        // Only a quorum of the founders can have written to the log.
-        if (record.stage == RecordStage::forming) record.stage = RecordStage::formed;
         if (record.cluster_id.value == 0) record.cluster_id = disk.cluster_id;
     }
     // This replica's own start counts as well: its volume may be lost before etcd runs again.

@@ -29,6 +29,10 @@ struct PeerMemory {
 };
 std::optional<PeerMemory> remembered_of_self(const Facts& facts);
 
+// The log of this volume goes on after the founding entries of the record's epoch. Only a leader
+// that a quorum of the founders elected can have written that.
+bool volume_shows_an_election(const Facts& facts, const ClusterRecord& record);
+
 // Completes an old copy of the record, which an earlier life of this agent or the last start on its
 // volume has left. The copy lacks the voters that were added since, which the volume's db lists,
 // and all starts since. A member without a start in the copy may have

@@ -6,6 +6,7 @@
 #include "core/facts/sizes.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 
@@ -104,6 +105,17 @@ bool was_silent_too_long(const View& view) {
 }
 
 bool is_awaited(const View& view) { return keeps_its_vote(view.state, view.member); }
+// Without the members of the older minor release, etcd would raise the cluster version. Then the
+// upgrade could not be reverted any more.
+bool holds_the_cluster_version(const View& view) {
+    const Facts& facts = view.state.facts;
+    const bool may_go_back = running_rollout(facts) != nullptr || runs_unwanted_generation(facts);
+    if (!may_go_back || view.listed.learner) return false;
+    const ReplicaEntry* entry = facts.record->replicas.find(view.member.ordinal);
+    return entry != nullptr && entry->etcd_version != Version{} &&
+           minor_of(entry->etcd_version) < minor_of(facts.settings.etcd_version) && facts.desired &&
+           facts.desired->includes(view.member.ordinal);
+}
 bool agent_slept_since(const View& view) { return view.state.facts.slept_at > view.member.since; }
 
 void note_time(const View& view, Turn<MemberState>& turn) { turn.next.since = view.state.now; }
@@ -142,6 +154,7 @@ constexpr Rule<MemberState, View> rules[] = {
     {M16,  suspect,  answers_as_learner,  note_time, learning, "the learner answers again"},
     {wait, suspect,  cannot_be_judged},
     {wait, suspect,  is_awaited},
+    {wait, suspect,  holds_the_cluster_version},
     {M17,  suspect,  was_silent_too_long, note_time, failed,   "the member did not resume serving within the time limit"},
 
     {wait, failed,   is_lost},

@@ -35,6 +35,14 @@ bool restore_has_ended(const State& state) { return !etcd_is_to_stop(state); }
 bool restore_is_committed(const State& state) {
     return stage_is(state.facts, OperationStage::committed);
 }
+bool restore_is_from_copy(const State& state) {
+    const Restore* restore = running_restore(state.facts);
+    return restore != nullptr && restore->is_from_copy;
+}
+// Clients may be writing to the restored data already, so only the seed or a person may end it.
+bool seed_may_have_installed(const State& state) {
+    return restore_is_committed(state) || restore_is_from_copy(state);
+}
 bool own_restore_is_committed(const State& state) {
     return is_seed(state) && restore_is_committed(state);
 }
@@ -83,6 +91,19 @@ bool volume_is_in_use(const State& state) {
            in_flight<RebuildEtcd>(state) || in_flight<ExamineDisk>(state) ||
            in_flight<PrepareData>(state);
 }
+bool record_is_to_be_put_back(const State& state) { return state.facts.record_there.has_value(); }
+// The seed knows that it has not finished the restore. But a person may have cancelled it, and the
+// old data may have served since (S25), unless there is no data but the restored one.
+bool restore_may_be_cancelled(const State& state) {
+    const Facts& facts = state.facts;
+    if (!is_seed(state) || !restore_is_from_copy(state)) return false;
+    const bool is_installed = facts.disk && facts.disk->identity &&
+                              facts.disk->identity->epoch == next_epoch(*facts.record);
+    return !is_installed || !no_other_holds_data(facts);
+}
+bool outdated_restore_may_be_ended(const State& state) {
+    return restore_may_be_cancelled(state) && !cannot_write(state);
+}
 bool stop_is_unrecorded(const State& state) {
     const Facts& facts = state.facts;
     const ReplicaEntry* entry = own_entry(facts);
@@ -91,12 +112,12 @@ bool stop_is_unrecorded(const State& state) {
 }
 bool stopping_takes_too_long(const State& state) {
     const Policy& policy = state.facts.settings.policy;
-    return !restore_is_committed(state) && !cannot_write(state) &&
+    return !seed_may_have_installed(state) && !cannot_write(state) &&
            stage_has_lasted(
                state, policy.stop_grace * 2 + policy.survivors_wait + policy.quorum_lost_after);
 }
 bool seed_is_silent_too_long(const State& state) {
-    return restore_is_committed(state) && !is_seed(state) &&
+    return seed_may_have_installed(state) && !is_seed(state) &&
            stage_has_lasted(state, state.facts.settings.policy.quorum_lost_after);
 }
 bool another_is_the_seed(const State& state) { return !is_seed(state); }
@@ -155,7 +176,7 @@ NextStep step_to_finish(const State& state) {
             scale_to(running_restore(state.facts)->seed.value + 1)};
 }
 bool reason_is_gone(const State& state) {
-    return !etcd_is_to_stop(state) || !restore_is_committed(state) ||
+    return !etcd_is_to_stop(state) || !seed_may_have_installed(state) ||
            step_to_finish(state) != state.restore.next_step;
 }
 
@@ -216,6 +237,9 @@ void discard_data(const State& state, RestoreTurn& turn) {
 }
 void fail_by_data(const State& state, RestoreTurn& turn) {
     fail(state, turn, state.facts.operations.failure);
+}
+void fail_by_record(const State& state, RestoreTurn& turn) {
+    fail(state, turn, restore_is_outdated);
 }
 void fail_by_damage(const State& state, RestoreTurn& turn) {
     fail(state, turn, "the restored data is damaged: " + state.facts.disk->fault);
@@ -280,6 +304,10 @@ constexpr Rule<RestoreState> rules[] = {
     {W13,  holding,    seed_is_silent_too_long,    park,           parked,
            "the restore waits for a person"},
     {wait, holding,    volume_is_in_use},
+    {wait, holding,    record_is_to_be_put_back},
+    {W25,  holding,    outdated_restore_may_be_ended, fail_by_record, holding,
+           "the restore is from an old copy of the record and may have been cancelled; it fails"},
+    {wait, holding,    restore_may_be_cancelled},
     {W14,  holding,    own_restore_is_committed,   install_data,   installing,
            "sets the old data aside and moves the restored data in"},
     {wait, holding,    cannot_write},
@@ -298,6 +326,8 @@ constexpr Rule<RestoreState> rules[] = {
            "the restore has ended; the volume is examined before etcd starts"},
     {wait, installing, cannot_write},
     {wait, installing, installed_data_is_unexamined},
+    {W26,  installing, restore_may_be_cancelled,   fail_by_record, installing,
+           "the restore is from an old copy of the record and may have been cancelled; it fails"},
     {W24,  installing, installed_data_is_damaged,  fail_by_damage, installing,
            "the restore fails, and the other replicas go on with the old data"},
     {W20,  installing, data_is_installed,          open_epoch,     installing,

@@ -21,6 +21,9 @@ struct Restore {
     bool keeps_revisions = false;
     // The plan found no quorum, and a person agreed to go on without the replicas that are silent.
     bool without_quorum = false;
+    // An agent put it back with its copy of the record. It may have been cancelled or finished
+    // since.
+    bool is_from_copy = false;
     bool operator==(const Restore&) const = default;
 };
 

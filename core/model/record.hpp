@@ -67,6 +67,8 @@ struct Rebuild {
     LogPosition position;  // the survivor's, as approved
     LogIndex bump;         // how far revisions are raised, so that clients never see them go back
     std::string token;
+    // An agent put it back with its copy of the record. It may have been taken back since (S7).
+    bool is_from_copy = false;
     bool operator==(const Rebuild&) const = default;
 };
 
@@ -88,6 +90,9 @@ struct ClusterRecord {
     std::optional<Operation> operation = {};
     // The one replica that may be down for a planned restart (core/lifecycles/restart.cpp).
     std::optional<Ordinal> turn = {};
+    // An agent put this record back from its copy, and it does not show a quorum since.
+    // Replicas may have joined or run after the copy was made, so it does not show where logs end.
+    bool is_from_copy = false;
     bool operator==(const ClusterRecord&) const = default;
 };
 

@@ -337,12 +337,13 @@ bool quorum_is_lost(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || facts.record->stage == RecordStage::gathering) return false;
     if (!facts.desired || facts.desired->is_paused() || restore_holds_etcd(facts)) return false;
-    // A cluster that still forms has no quorum to lose, as long as it can form.
+    // A cluster that still forms has no quorum to lose, as long as it can form. A copy of the
+    // record may be from before it formed.
     const bool only_founder_waits =
         (state.replica.phase == ReplicaPhase::parked || founding_data_may_be_damaged(facts)) &&
         is_sole_member(facts);
     if (facts.record->stage == RecordStage::forming && founders_suffice(facts) &&
-        !only_founder_waits && !volume_saw_it_form(facts))
+        !only_founder_waits && !volume_saw_it_form(facts) && !facts.record->is_from_copy)
         return false;
     return facts.none_serves_since &&
            state.now >= *facts.none_serves_since + facts.settings.policy.quorum_lost_after;

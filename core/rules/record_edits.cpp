@@ -6,6 +6,7 @@
 #include "core/base/check.hpp"
 #include "core/base/mix.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/memory.hpp"
 #include "core/rules/identity.hpp"
 
 namespace quorate {
@@ -38,6 +39,16 @@ bool continues(const Facts& facts, const ClusterRecord& record) {
     return whole && !discontinuity({facts.settings.self, *facts.disk, record, {}, facts.stamped});
 }
 
+bool has_running_restore(const ClusterRecord& record) {
+    return record.operation && !has_ended(*record.operation) &&
+           std::holds_alternative<Restore>(record.operation->what);
+}
+
+void fail_restore(ClusterRecord& record, const char* why) {
+    record.operation->stage = OperationStage::failed;
+    record.operation->failure = why;
+}
+
 void join(std::string& text, const std::string& name, const std::string& url) {
     if (!text.empty()) text += ",";
     text += name + "=" + url;
@@ -64,6 +75,17 @@ WriteRecord put_back(const State& state) {
     // gather for another cluster, and its revision may be even higher.
     const auto newest = std::max(record.revision, *facts.record_there);
     record.revision = RecordRevision{newest.value + 1};
+    // The stage is raised only here. Any earlier, the current record would count as older than this
+    // copy when it follows a stale read.
+    if (record.stage == RecordStage::forming && volume_shows_an_election(facts, record))
+        record.stage = RecordStage::formed;
+    record.is_from_copy = is_founded(record);
+    if (record.rebuild) record.rebuild->is_from_copy = true;
+    if (is_founded(record) && has_running_restore(record)) {
+        std::get<Restore>(record.operation->what).is_from_copy = true;
+        if (record.operation->stage == OperationStage::open)
+            fail_restore(record, restore_is_outdated);
+    }
     return WriteRecord{*facts.record_there, std::move(record), Fence{}};
 }
 
@@ -150,7 +172,12 @@ ClusterRecord with_own_state(const State& state) {
     entry.high_water = std::max(entry.high_water, position_of(*status));
     if (names_release(*status)) entry.etcd_version = status->version;
     if (status->serves && record.stage == RecordStage::forming) record.stage = RecordStage::formed;
-    if (status->serves) record.rebuild.reset();
+    if (status->serves) {
+        record.rebuild.reset();
+        record.is_from_copy = false;
+        // A final mark of a member that runs is from an old copy of the record.
+        entry.high_water_final = false;
+    }
     return record;
 }
 
@@ -227,6 +254,7 @@ ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id) {
     // run since, and what the record knows of it must be kept (S5).
     const ReplicaEntry* before = record.replicas.find(ordinal);
     if (before != nullptr && before->member_id == id) return record;
+    record.is_from_copy = false;
     ReplicaEntry entry;
     entry.member_id = id;
     entry.claim = VolumeClaim::holding;
@@ -237,6 +265,7 @@ ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id) {
 
 ClusterRecord with_expelled(const Facts& facts, Ordinal ordinal) {
     ClusterRecord record = known(facts);
+    record.is_from_copy = false;
     const ReplicaEntry* before = record.replicas.find(ordinal);
     ReplicaEntry entry;
     const bool asking = before != nullptr && before->claim == VolumeClaim::wants_admission;
@@ -288,11 +317,9 @@ ClusterRecord with_new_epoch(const Facts& facts) {
     ClusterRecord record = known(facts);
     record.rebuild.reset();
     record.turn.reset();
-    if (record.operation && !has_ended(*record.operation) &&
-        std::holds_alternative<Restore>(record.operation->what)) {
-        record.operation->stage = OperationStage::failed;
-        record.operation->failure = "the cluster was rebuilt in the meantime";
-    }
+    record.is_from_copy = false;
+    if (has_running_restore(record))
+        fail_restore(record, "the cluster was rebuilt in the meantime");
     record.epoch = next_epoch(record);
     record.token = token_of(record);
     record.home = facts.settings.home;

@@ -18,8 +18,11 @@ inline constexpr const char* unreadable_record_step =
 WriteRecord proposed(const State& state, ClusterRecord next);
 
 // The command that puts the newest record that this agent knows in the place of the older one in
-// the store, or of none.
+// the store, or of none. Others may have gone on since this agent saw that record, so it is marked
+// as a copy, and so is an order or a restore in it. A restore that has stopped no member yet fails.
 WriteRecord put_back(const State& state);
+inline constexpr const char* restore_is_outdated =
+    "the cluster record was lost or rolled back; restore again";
 
 // The nonce of the next start. Drawn from the entropy of this life, so that two lives never
 // announce the same one.

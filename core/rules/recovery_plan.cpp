@@ -64,7 +64,7 @@ std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
         return a.position != b.position ? b.position < a.position : a.ordinal < b.ordinal;
     });
     const Survivor& best = plan.survivors.front();
-    plan.may_lose = !all_reported;
+    plan.may_lose = !all_reported || record.is_from_copy;
     for (const auto& [ordinal, entry] : record.replicas)
         if (best.position < entry.high_water || best.position.index < entry.seen)
             plan.may_lose = true;

@@ -195,6 +195,16 @@ bool others_had_time(const State& state) {
 bool rebuild_is_due(const State& state) {
     return is_as_approved(state) && old_epoch_is_silent(state.facts) && others_had_time(state);
 }
+// The order may have been taken back after that copy of the record was made, and the others may
+// have served since. A volume that is rebuilt already can only go on.
+bool order_may_be_outdated(const State& state) {
+    const Facts& facts = state.facts;
+    return is_as_approved(state) && facts.record->rebuild->is_from_copy && facts.disk->identity &&
+           facts.disk->identity->epoch == facts.record->epoch;
+}
+bool outdated_order_is_to_be_refused(const State& state) {
+    return order_may_be_outdated(state) && record_is_writable(state) && retry_is_due(state);
+}
 bool survivor_is_only_member(const State& state) {
     return is_survivor(state) && is_sole_member(state.facts);
 }
@@ -371,15 +381,6 @@ bool withdrawal_cannot_be_recorded(const State& state) {
     return data_is_back(state) && !may_write(state);
 }
 
-// Every other member has asked to be admitted anew, because its volume is empty.
-bool no_other_holds_data(const Facts& facts) {
-    const ClusterRecord& record = *facts.record;
-    return std::none_of(record.replicas.begin(), record.replicas.end(), [&](const auto& other) {
-        return other.first != facts.settings.self && other.second.claim == VolumeClaim::holding &&
-               is_member(record, other.first, other.second);
-    });
-}
-
 // The store was restored from before this volume was rebuilt, and nothing else has the order. While
 // another member may serve in the epoch of the record, a person decides.
 bool was_rebuilt_since(const State& state) {
@@ -532,6 +533,8 @@ constexpr std::array table{
     parks<is_of_another_cluster>           (X09, "this volume holds data from another cluster",
                                                  "restore the record of the cluster you want to keep, and move the other cluster's data away", both_clusters),
 
+    row  <outdated_order_is_to_be_refused> (X41, refuse_order, "the approval of the rebuild is from an old copy of the record; cancels the rebuild"),
+    waits<order_may_be_outdated>           ("the record cannot be written right now"),
     row  <rebuild_is_due>                  (X10, rebuild, "a rebuild from this volume is approved; rebuilds the cluster"),
     waits<is_as_approved>                  ("other members from before the rebuild still answer, or may come back"),
     parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; the data was left in place", restore_last_copy),

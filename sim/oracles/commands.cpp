@@ -195,6 +195,10 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
                       [](const LogEntry& entry) { return entry.kind == EntryKind::write; });
     const std::int64_t first =
         static_cast<std::int64_t>(volume.data->revision_base + how.bump.value) + writes + 1;
+    // A restore raises the revisions, and only the record says so to a replica that missed it.
+    const bool missed_a_restore =
+        restored_unaware_ != ClusterId{} && founded_as(volume.data->cluster) != restored_unaware_;
+    if (missed_a_restore) highest_ = {};
     if (first <= highest_.value)
         report("S8", "the cluster rebuilt from " + name(Ordinal{o}) + " begins at revision " +
                          std::to_string(first) + " although revision " +

@@ -163,7 +163,8 @@ void Oracles::note_loss_witness(std::uint8_t o) {
 // From here on the rebuilt cluster is the last one, even if its volume is lost before it ever had a
 // leader. A replica that holds more may have taken the order back while it was carried out. Then
 // there is no new cluster, and this volume has no vote in the old one any more.
-void Oracles::rebuilt(std::uint8_t o) {
+void Oracles::rebuilt(std::uint8_t o, ClusterId from) {
+    founded_as_[world_.volumes[o].data->cluster] = founded_as(from);
     const auto& record = world_.store.record;
     const auto& known = world_.agents[o]->state().facts.record;
     const bool taken_back = record && known && !record->rebuild && record->epoch == known->epoch &&

@@ -93,7 +93,18 @@ void OperationChecks::check_restarts(const ClusterRecord& record) {
         findings_.report("S25", "a rollout is committed although no replica can start with it");
 }
 
+// S25 also holds when the record is lost. An older record that a person restores is believed.
+void OperationChecks::check_end_of_restore(const Operation& restore) {
+    if (restore.stage == OperationStage::cancelled) cancelled_restores_.insert(restore.id.value);
+    const bool is_believed = !world_.has_host() || world_.faults.ever_took(Fault::record_back);
+    if (restore.stage == OperationStage::done && !is_believed &&
+        cancelled_restores_.erase(restore.id.value) > 0)
+        findings_.report("S25", "the " + restore.title + " takes effect after it was cancelled");
+}
+
 void OperationChecks::recorded(const ClusterRecord& record) {
+    if (record.operation && std::holds_alternative<Restore>(record.operation->what))
+        check_end_of_restore(*record.operation);
     if (!record.operation || record_was_changed_) return;
     const Operation& operation = *record.operation;
     const auto [known, is_new] = stages_.emplace(operation.id.value, operation.stage);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "core/model/command.hpp"
 #include "sim/oracles/findings.hpp"
@@ -26,8 +27,10 @@ class OperationChecks : private PartOfOracles {
   private:
     bool is_about_to_stop(std::uint8_t o) const;
     void check_restarts(const ClusterRecord& record);
+    void check_end_of_restore(const Operation& restore);
 
     std::map<std::uint64_t, OperationStage> stages_;  // the latest of each operation, by its id
+    std::set<std::uint64_t> cancelled_restores_;
     // The incarnation of each etcd whose planned stop was decided, plus one.
     std::array<std::uint64_t, Network::size> stopping_{};
     std::array<Instant, Network::size> stopped_at_{};

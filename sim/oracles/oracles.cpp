@@ -202,6 +202,11 @@ bool Oracles::founded(ClusterId cluster) const {
     return std::find(clusters_.begin(), clusters_.end(), cluster) != clusters_.end();
 }
 
+ClusterId Oracles::founded_as(ClusterId cluster) const {
+    const auto rebuilt = founded_as_.find(cluster);
+    return rebuilt != founded_as_.end() ? rebuilt->second : cluster;
+}
+
 // S3: one cluster is founded in a life, and a founder founds once. If no agent can know of the
 // first cluster, its writes are excused: only volumes that do not run can hold them.
 void Oracles::founding(std::uint8_t o, const EtcdData& data) {
@@ -262,13 +267,14 @@ void Oracles::check_content(std::uint8_t leader) {
     ++findings_.counts.leaders;
     const std::vector<bool> holds =
         committed_by(world_.cluster.process(leader), *world_.cluster.data(leader));
-    const ClusterId cluster = world_.cluster.data(leader)->cluster;
+    const ClusterId cluster = founded_as(world_.cluster.data(leader)->cluster);
     std::uint64_t missing = 0;
     std::uint64_t first = 0;
     for (std::uint64_t write = 0; write < owed_.size(); ++write) {
         if (!owed_[write] || (write < holds.size() && holds[write])) continue;
         // Of two clusters that were founded without knowing of each other, one goes on. The other
-        // is kept, and its agents park (S3). A cluster rebuilt from one still owes its writes.
+        // is kept, and its agents park (S3). A cluster rebuilt from one owes the writes of that
+        // one.
         if (founded_unaware() && founded(cluster) && founded(promised_[write]) &&
             promised_[write] != cluster)
             continue;

@@ -63,7 +63,7 @@ class Oracles : private PartOfWorld {
     void rolled_back(std::uint8_t o);  // the fault is done: the volume has its new content
     void came_back(std::uint8_t o) { lost_[o] = false; }  // the volume is as before its last loss
     void rotting(std::uint8_t o);  // its data changes under a running etcd, which cannot notice it
-    void rebuilt(std::uint8_t o);
+    void rebuilt(std::uint8_t o, ClusterId from);
     // The data of a restore is about to replace that of this volume.
     void installing(std::uint8_t o, OperationId restore, const EtcdData& data);
     void keeping(OperationId rollout) { operations_.keeping(rollout); }
@@ -165,6 +165,7 @@ class Oracles : private PartOfWorld {
     void note_loss_witness(std::uint8_t o);
     bool knows_another_cluster(std::uint8_t o, const Lineage& than) const;
     bool founded(ClusterId cluster) const;
+    ClusterId founded_as(ClusterId cluster) const;
     void naming_founders(std::uint8_t by, const Lineage& lineage);
     bool no_agent_can_detect(std::uint8_t o, const EtcdData& data) const;
     bool misled(std::uint8_t o, const EtcdData& data) const;
@@ -186,10 +187,11 @@ class Oracles : private PartOfWorld {
     Agreement agreement_;
     std::map<std::uint64_t, EtcdData> installed_;  // by restore, until its epoch is in the record
     bool restored_without_quorum_ = false;
-    std::map<std::uint64_t, Ran> ran_;  // by member id
-    std::set<std::uint64_t> voted_;     // the ids of all members that were ever voters
-    std::vector<ClusterId> clusters_;   // all that were ever founded
-    bool record_was_changed_ = false;   // by a fault
+    std::map<std::uint64_t, Ran> ran_;           // by member id
+    std::set<std::uint64_t> voted_;              // the ids of all members that were ever voters
+    std::vector<ClusterId> clusters_;            // all that were ever founded
+    std::map<ClusterId, ClusterId> founded_as_;  // by rebuilt cluster: the one that it continues
+    bool record_was_changed_ = false;            // by a fault
     bool no_agent_knew_ = false;  // no agent in reach knew a cluster when founders were last named
     std::vector<bool> owed_;      // by write: acknowledged, and no loss excuses it
     ClusterId restored_;          // the cluster that a person restored last

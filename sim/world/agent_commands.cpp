@@ -324,9 +324,10 @@ struct Agent::Execute {
         done();
     }
     void operator()(const RebuildEtcd& body) const {
+        const ClusterId from = volume().data ? volume().data->cluster : ClusterId{};
         if (!world.cluster.rebuild(agent.self_, body))
             return refuse(Refusal::not_possible, "there is nothing to rebuild from");
-        world.oracles.rebuilt(agent.self_);
+        world.oracles.rebuilt(agent.self_, from);
         world.claimed(agent.self_);
         done();
     }

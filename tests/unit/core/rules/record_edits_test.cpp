@@ -279,10 +279,18 @@ TEST(PutBack, IsTheNewestKnownOverWhatIsThere) {
     EXPECT_EQ(RecordRevision{12}, write.expected);
     EXPECT_EQ(RecordRevision{41}, write.record.revision) << "newer than what anybody saw";
     EXPECT_EQ(Fence{}, write.fence);
+    EXPECT_TRUE(write.record.is_from_copy);
+    write.record.is_from_copy = false;
     write.record.revision = state.facts.record->revision;
     EXPECT_EQ(*state.facts.record, write.record);
     state.facts.record_there = RecordRevision{};
     EXPECT_EQ(RecordRevision{}, put_back(state).expected);
+}
+
+TEST(OwnTruth, AMemberThatServesEndsTheDoubtInACopyOfTheRecord) {
+    State state = test::state();
+    state.facts.record->is_from_copy = true;
+    EXPECT_FALSE(with_own_state(state).is_from_copy);
 }
 
 TEST(AdmissionAsked, VoidsTheOrderToRebuildFromThatVolume) {

@@ -71,6 +71,14 @@ TEST(RecoveryPlan, NothingIsLostWhenAllOthersStoppedCleanlyBehindIt) {
     EXPECT_TRUE(plan_recovery(record)->may_lose) << "its final mark is ahead of the survivor";
 }
 
+TEST(RecoveryPlan, ACopyOfTheRecordDoesNotShowThatNothingIsLost) {
+    ClusterRecord record = two_of_three(at(3, 900), at(3, 900));
+    entry(record, 2).high_water_final = true;
+    ASSERT_FALSE(plan_recovery(record)->may_lose);
+    record.is_from_copy = true;
+    EXPECT_TRUE(plan_recovery(record)->may_lose);
+}
+
 TEST(RecoveryPlan, AFounderWhoseStampWasNeverConfirmedHoldsNothing) {
     ClusterRecord record = test::record(3);
     record.stage = RecordStage::forming;

@@ -324,6 +324,15 @@ TEST(VolumeTable, ARebuildBeginsOnTheVolumeThatWasApproved) {
     EXPECT_EQ(Epoch{3}, command_of<RebuildEtcd>(turn).epoch);
 }
 
+TEST(VolumeTable, AnOrderFromACopyOfTheRecordIsOnlyFinished) {
+    State state = survivor();
+    state.facts.record->rebuild->is_from_copy = true;
+    EXPECT_EQ("X41 WriteRecord -> examining", moved(turn_replica(state)));
+    EXPECT_FALSE(command_of<WriteRecord>(turn_replica(state)).record.rebuild);
+    state.facts.disk->identity->epoch = Epoch{3};
+    EXPECT_EQ("X10 RebuildEtcd -> rebuilding", moved(turn_replica(state)));
+}
+
 TEST(VolumeTable, ARebuildBeginsOnNoOtherVolume) {
     State rolled_back = survivor();
     roll_back(rolled_back);

@@ -217,7 +217,8 @@ TEST(WireRecord, ReadsAsPeopleExpect) {
   }
  ],
  "fence": "0",
- "home": ""
+ "home": "",
+ "is_from_copy": false
 }
 )");
 }
