@@ -10,23 +10,6 @@
 namespace quorate {
 namespace {
 
-LogPosition highest_mark(const ClusterRecord& record) {
-    LogPosition highest;
-    for (const auto& [ordinal, entry] : record.replicas)
-        highest = std::max(highest, entry.high_water);
-    return highest;
-}
-
-// An agent that was away has put its copy back, and has written so often since that the revision
-// says nothing. Marks only rise until that copy has a quorum. What a person has asked for since
-// stays.
-bool is_an_older_copy(const ClusterRecord& seen, const ClusterRecord& known) {
-    const bool has_request = seen.rebuild || (seen.operation && seen.operation != known.operation &&
-                                              !has_ended(*seen.operation));
-    return seen.is_from_copy && !known.is_from_copy && !has_request && seen.epoch == known.epoch &&
-           highest_mark(seen) < highest_mark(known);
-}
-
 // `seen` is older than `known`, or missing. A record of replicas that gather for another cluster
 // counts as older than that of a founded one: those replicas found no record and know of no
 // cluster. A stage never returns within an epoch, whereas a revision can be reached again from an
@@ -34,7 +17,6 @@ bool is_an_older_copy(const ClusterRecord& seen, const ClusterRecord& known) {
 bool goes_back(const ClusterRecord& known, const std::optional<ClusterRecord>& seen) {
     if (!seen) return true;
     if (seen->lineage != known.lineage) return is_founded(known) && !is_founded(*seen);
-    if (is_an_older_copy(*seen, known)) return true;
     return std::tuple(seen->epoch, seen->stage, seen->revision) <
            std::tuple(known.epoch, known.stage, known.revision);
 }

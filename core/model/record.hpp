@@ -90,7 +90,7 @@ struct ClusterRecord {
     std::optional<Operation> operation = {};
     // The one replica that may be down for a planned restart (core/lifecycles/restart.cpp).
     std::optional<Ordinal> turn = {};
-    // An agent put this record back from its copy, and it does not show a quorum since.
+    // An agent put this record back from its copy, and no member that serves has updated it yet.
     // Replicas may have joined or run after the copy was made, so it does not show where logs end.
     bool is_from_copy = false;
     bool operator==(const ClusterRecord&) const = default;

@@ -254,7 +254,6 @@ ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id) {
     // run since, and what the record knows of it must be kept (S5).
     const ReplicaEntry* before = record.replicas.find(ordinal);
     if (before != nullptr && before->member_id == id) return record;
-    record.is_from_copy = false;
     ReplicaEntry entry;
     entry.member_id = id;
     entry.claim = VolumeClaim::holding;
@@ -265,7 +264,6 @@ ClusterRecord with_admission(const Facts& facts, Ordinal ordinal, MemberId id) {
 
 ClusterRecord with_expelled(const Facts& facts, Ordinal ordinal) {
     ClusterRecord record = known(facts);
-    record.is_from_copy = false;
     const ReplicaEntry* before = record.replicas.find(ordinal);
     ReplicaEntry entry;
     const bool asking = before != nullptr && before->claim == VolumeClaim::wants_admission;

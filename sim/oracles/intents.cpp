@@ -4,6 +4,7 @@
 
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/sizes.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
@@ -141,10 +142,10 @@ void Intents::look_at(std::uint8_t agent, Desk& desk) {
 
 // A change waits for a learner, and then perhaps for a quorum that was lost meanwhile. Each wait
 // ends by itself.
-Span Intents::patience() const {
+Span Intents::patience(const Facts& facts) const {
     const Policy& policy = world_.config.policy;
-    return std::max(policy.learner_stuck_after, policy.unresponsive_after) +
-           policy.quorum_lost_after + policy.command_deadline + unknowable;
+    return std::max(learner_limit(facts), policy.unresponsive_after) + policy.quorum_lost_after +
+           policy.command_deadline + unknowable;
 }
 
 void Intents::look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter) {
@@ -164,10 +165,10 @@ void Intents::look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter) 
         return;
     }
     ++findings_.counts.unfinished;
-    if (one.moved_at + patience() > world_.kernel.now) return;
+    if (one.moved_at + patience(state.facts) > world_.kernel.now) return;
     findings_.report("L11", name(agent) + " is in the middle of " + text_of(number) +
                                 " and has made no progress for " +
-                                std::to_string(patience().us / 1'000'000) + " s");
+                                std::to_string(patience(state.facts).us / 1'000'000) + " s");
     one.moved_at = world_.kernel.now;  // reported once
 }
 

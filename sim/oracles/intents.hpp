@@ -51,7 +51,7 @@ class Intents : private PartOfOracles {
     static bool serves(Matter matter, const State& state, const CommandBody& body);
     void look_at(std::uint8_t agent, Desk& desk);
     void look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter);
-    Span patience() const;
+    Span patience(const Facts& facts) const;
 
     std::array<Desk, Network::size> desks_{};
     Instant audited_at_;
