@@ -278,6 +278,29 @@ TEST(Restore, OpensNoEpochBeforeTheInstalledDataWasFoundWhole) {
     state.facts.disk->shape = DiskShape::unreadable;
     EXPECT_EQ("W24", answer(turn_restore(state)));
 }
+State from_a_copy(State state) {
+    std::get<Restore>(state.facts.record->operation->what).is_from_copy = true;
+    return state;
+}
+TEST(Restore, FromACopyOfTheRecordIsFailedOnlyByItsSeed) {
+    EXPECT_EQ("W25", answer(turn_restore(from_a_copy(holding(committed, 3)))));
+    EXPECT_EQ("W13", answer(turn_restore(from_a_copy(holding(stopping, 3, 1, minutes(1))))));
+}
+TEST(Restore, FromACopyOfTheRecordIsFinishedOnlyIfItsDataIsTheOnlyData) {
+    State state = from_a_copy(installing());
+    state.facts.operations.installed = id;
+    state.facts.disk = disk();
+    state.facts.disk->identity->epoch = Epoch{3};
+    EXPECT_EQ("W26", answer(turn_restore(state)));
+    for (const std::uint32_t other : {1U, 2U})
+        entry_of(state, other).claim = VolumeClaim::wants_admission;
+    EXPECT_EQ("W20", answer(turn_restore(state)));
+}
+TEST(Restore, MovesNothingInBeforeALostRecordIsPutBack) {
+    State state = holding(committed, 3);
+    state.facts.record_there = RecordRevision{};
+    EXPECT_EQ("none", answer(turn_restore(state)));
+}
 TEST(Restore, EndsEveryOtherWaitOfAReplica) {
     State state = holding(stopping, 0);
     state.replica.phase = ReplicaPhase::gathering;
