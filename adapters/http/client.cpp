@@ -12,6 +12,8 @@ namespace quorate::http {
 namespace {
 
 constexpr std::size_t headers_max = 256;  // in one answer; further ones are ignored
+// A firewall that drops packets would otherwise take up the whole deadline of a long transfer.
+constexpr long connect_ms_max = 15'000;
 
 std::string in_lower_case(std::string_view name) {
     std::string lower;
@@ -95,11 +97,11 @@ void sign(CURL* handle, const S3Key& key) {
 
 void limit(CURL* handle, const Request& request, Span deadline) {
     const auto ms = static_cast<long>(std::max<std::int64_t>(deadline.us / 1000, 1));
+    curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, std::min(ms, connect_ms_max));
     if (!request.take) {
         curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, ms);
         return;
     }
-    curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, ms);
     curl_easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);  // bytes a second
     curl_easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, std::max(ms / 1000, 1L));
 }

@@ -14,6 +14,12 @@ constexpr std::chrono::milliseconds first_pause{500};
 constexpr int attempts = 7;  // the six pauses between them double, and add up to 31.5 s
 constexpr std::size_t quotation_max = 300;
 
+// Only the origin is named, because the query of a redirect may hold a signature.
+std::string server_of(const http::Request& request) {
+    const auto origin = origin_of(request.url);
+    return origin ? origin->text() : "the store";
+}
+
 }  // namespace
 
 bool is_transient_status(const http::Response& answer) {
@@ -21,7 +27,23 @@ bool is_transient_status(const http::Response& answer) {
     return status == 408 || status == 429 || (status >= 500 && status != 501 && status != 505);
 }
 
+// What the watcher shows about one request.
+class RetryingClient::Notice {
+  public:
+    ~Notice() {
+        if (is_shown_) watcher_("");
+    }
+    void show(const std::string& line) {
+        is_shown_ = watcher_ != nullptr;
+        if (is_shown_) watcher_(line);
+    }
+
+  private:
+    bool is_shown_ = false;
+};
+
 Result<http::Response> RetryingClient::send(http::Request request, Download* download) {
+    Notice notice;
     Result<void> given;
     if (download != nullptr)
         request.take = [&](std::string_view bytes) {
@@ -37,12 +59,11 @@ Result<http::Response> RetryingClient::send(http::Request request, Download* dow
         if (answer && !is_transient_(*answer)) return answer;
         if (download != nullptr && download->offset > request.offset) attempt = 1;
         if (attempt == attempts && answer) return answer;
-        if (attempt == attempts) {
-            // Only the origin is named, because the query of a redirect may hold a signature.
-            const auto origin = origin_of(request.url);
-            return unavailable(quoted_in_line(answer.error().what) + "; " + advice_,
-                               origin ? origin->text() : "the store");
-        }
+        const std::string why =
+            answer ? "HTTP " + std::to_string(answer->status) : quoted_in_line(answer.error().what);
+        if (attempt == attempts) return unavailable(why + "; " + advice_, server_of(request));
+        notice.show("attempt " + std::to_string(attempt) + " of " + std::to_string(attempts) +
+                    " failed: " + server_of(request) + ": " + why);
         std::this_thread::sleep_for(first_pause * (1 << (attempt - 1)));  // spares a busy server
     }
 }

@@ -31,6 +31,11 @@ class RetryingClient {
   public:
     using IsTransient = bool (*)(const http::Response&);
 
+    // Gets a line that says why a request is repeated, and an empty one when that has ended.
+    using Watcher = void (*)(const std::string& line);
+    // Call it before the program has a second thread.
+    static void watch_with(Watcher watcher) { watcher_ = watcher; }
+
     // `advice` is the next step in the error when there is no answer.
     explicit RetryingClient(std::string advice, IsTransient is_transient = is_transient_status)
         : advice_(std::move(advice)), is_transient_(is_transient) {}
@@ -40,6 +45,9 @@ class RetryingClient {
     Result<http::Response> send(http::Request request, Download* download = nullptr);
 
   private:
+    class Notice;
+
+    static inline Watcher watcher_ = nullptr;
     std::string advice_;
     IsTransient is_transient_;
     http::Client client_;

@@ -1,4 +1,5 @@
 // S3 servers that refuse, fail, redirect or lie, and what the check says about each permission.
+#include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/s3_error.hpp"
 #include "tests/contract/object_stores/scripted_s3.hpp"
 
@@ -143,6 +144,16 @@ TEST_F(S3Answers, ATransientErrorIsRepeatedWhateverItsStatus) {
         EXPECT_EQ(outcome(put(**open_store(url), "a", "small")), "ok") << error.body;
         EXPECT_EQ(objects["a"], "small");
     }
+}
+
+TEST_F(S3Answers, AWatcherLearnsWhyARequestIsRepeatedAndWhenThatEnds) {
+    static std::vector<std::string> lines;
+    RetryingClient::watch_with([](const std::string& line) { lines.push_back(line); });
+    answer_once("PUT", s3_error(503, "SlowDown"));
+    EXPECT_EQ(outcome(put(**open_store(url), "a", "small")), "ok");
+    RetryingClient::watch_with(nullptr);
+    EXPECT_THAT(std::exchange(lines, {}),
+                testing::ElementsAre("attempt 1 of 7 failed: " + server.url() + ": HTTP 503", ""));
 }
 
 TEST(S3Errors, OnlyThoseThatMayPassAreTransient) {

@@ -6,6 +6,7 @@
 
 #include "adapters/base/transfer.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/object_store/retrying_client.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/words.hpp"
@@ -63,6 +64,10 @@ void show_transfers() {
         if (total == 0) return bar.reset();
         if (!bar) bar.emplace();
         bar->show(what, done, total);
+    });
+    store::RetryingClient::watch_with([](const std::string& line) {
+        const std::size_t columns = terminal_at(STDERR_FILENO).value_or(TerminalSize{}).columns;
+        show_transient_line(line.substr(0, std::max<std::size_t>(columns, 1) - 1));
     });
 }
 

@@ -40,7 +40,8 @@ class ProgressBar {
     WorkDone work_;
 };
 
-// From now on each Transfer (adapters/base/transfer.hpp) has a bar.
+// From now on each Transfer (adapters/base/transfer.hpp) has a bar, and a request to a store that
+// is being repeated has a line.
 void show_transfers();
 
 }  // namespace quorate::cli
