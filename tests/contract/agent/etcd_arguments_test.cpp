@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace quorate::agent {
 namespace {
 
@@ -13,6 +15,19 @@ TEST(EtcdArguments, OnlyARecentEtcdWithItsGatewayStopsGracefully) {
     EXPECT_TRUE(stops_gracefully({3, 5, 18}, {}));
     EXPECT_TRUE(stops_gracefully({3, 6, 0}, {"--enable-grpc-gateway", "--max-txn-ops=7"}));
     EXPECT_FALSE(stops_gracefully({3, 6, 0}, {"--enable-grpc-gateway=false"}));
+}
+
+// Without it, a member that comes back after a partition deposes the leader.
+TEST(EtcdArguments, AReleaseThatHasNoPreVoteByDefaultGetsIt) {
+    AgentConfig config;
+    Settings settings;
+    settings.addresses.resize(1);
+    const auto has_flag = [&](Version version) {
+        config.etcd_version = version;
+        return std::ranges::count(etcd_arguments(config, settings, {}), "--pre-vote=true") == 1;
+    };
+    EXPECT_TRUE(has_flag({3, 4, 23}));
+    EXPECT_FALSE(has_flag({3, 5, 0}));
 }
 
 }  // namespace
