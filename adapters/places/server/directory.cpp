@@ -34,6 +34,7 @@ Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout
 
 Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
                                                 const std::string& reason) {
+    delete_abandoned_scratch(layout.root());
     std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
     if (names.empty()) return std::filesystem::path();
     // The lock is in this one, and keeps other processes away only while they can find it.
