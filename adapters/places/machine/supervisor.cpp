@@ -135,6 +135,7 @@ void Supervisor::take_signals() {
         if (info.ssi_signo == SIGCHLD) continue;
         if (++stops_ == 1) {
             hooks_.print_line("stopping; data is kept");
+            hooks_.stopping();
             find_leader();
         }
         if (stops_ == 2)

@@ -42,7 +42,8 @@ class Supervisor {
         std::function<void(const std::string& line)> print_line;  // what it did, in a line
         // Clients are now to use so many replicas, from 0 on. A new one counts once it is a voter.
         std::function<void(std::uint32_t replicas)> endpoints_changed;
-        std::function<void()> started;  // the first agents are there
+        std::function<void()> started;   // the first agents are there
+        std::function<void()> stopping;  // a signal has asked for the end
     };
 
     Supervisor(Layout layout, Setup setup, Hooks hooks);

@@ -144,6 +144,7 @@ void Live::draw_until_ended() {
         if (terminal_) {
             status = render_status(cluster_status(layout_), colour_ ? Colour::ansi : Colour::none,
                                    {}, Detail::brief);
+            if (is_stopping_) status = "stopping the replicas; Ctrl-C again kills them\n";
             read_journals();
         }
         lock.lock();

@@ -26,6 +26,8 @@ class Live {
     ~Live();  // ends its threads; the terminal is left as it was
 
     void print_line(const std::string& line);  // from any thread
+    // Members that stop on request are no problem, so the status is no longer shown.
+    void note_stop() { is_stopping_ = true; }
 
   private:
     struct Follow {
@@ -50,6 +52,7 @@ class Live {
     bool ending_ = false;
     std::vector<LiveEvent> own_events_;  // of print_line()
     std::atomic<bool> has_news_ = false;
+    std::atomic<bool> is_stopping_ = false;
     // Only the drawing thread changes these three.
     std::vector<LiveEvent> journal_events_;
     Instant events_since_;

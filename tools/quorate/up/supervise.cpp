@@ -16,7 +16,7 @@ namespace quorate::cli {
 namespace {
 
 void supervise(const UpPlan& plan, const std::function<void(const std::string&)>& print_line,
-               const std::function<void()>& started) {
+               const std::function<void()>& started, const std::function<void()>& stopping) {
     machine::Supervisor supervisor(plan.layout, plan.setup,
                                    {print_line,
                                     [&](std::uint32_t replicas) {
@@ -24,7 +24,7 @@ void supervise(const UpPlan& plan, const std::function<void(const std::string&)>
                                             write_client_env(plan.layout, plan.setup, replicas);
                                         if (!done) print_line(text_of(done.error()));
                                     },
-                                    started});
+                                    started, stopping});
     supervisor.run();
 }
 
@@ -43,7 +43,8 @@ void print_first_commands(const UpPlan& plan) {
 Exit supervise_attached(const UpPlan& plan) {
     Live live(plan.layout);
     supervise(
-        plan, [&](const std::string& line) { live.print_line(line); }, [] {});
+        plan, [&](const std::string& line) { live.print_line(line); }, [] {},
+        [&] { live.note_stop(); });
     return Exit::ok;
 }
 
@@ -79,7 +80,8 @@ Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
         [&] {
             if (::write(ends[1], "+", 1) < 0)
                 warn("the command that started this background process has exited");
-        });
+        },
+        [] {});
     return Exit::ok;
 }
 
