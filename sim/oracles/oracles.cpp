@@ -22,6 +22,15 @@ std::vector<bool> committed_by(const Process& p, const EtcdData& data) {
     return holds;
 }
 
+// A member answers an append below its commit with that commit, whatever its entries are. So a
+// leader counts one that has committed other entries as a copy of its own [raft
+// handleAppendEntries]. Only a quorum that went back unnoticed can lead to that.
+bool has_committed_other_entries(const EtcdData* voter, const EtcdData& leader) {
+    if (voter == nullptr || voter->cluster != leader.cluster) return false;
+    const std::uint64_t index = std::min(voter->commit, leader.last_index());
+    return voter->term_at(index) != leader.term_at(index);
+}
+
 }  // namespace
 
 namespace {
@@ -281,6 +290,12 @@ void Oracles::check_content(std::uint8_t leader) {
         if (missing++ == 0) first = write;
     }
     if (missing == 0 || holds_a_term_led_twice(leader)) return;
+    const auto was_miscounted = [&](std::uint8_t voter) {
+        return has_committed_other_entries(world_.cluster.data(voter),
+                                           *world_.cluster.data(leader));
+    };
+    if (went_back_unaware() && std::ranges::any_of(last_voters_, was_miscounted))
+        return forgive_all_but(*world_.cluster.data(leader));
     report("S4", name(leader) + " is the leader but lacks " + std::to_string(missing) +
                      " acknowledged writes, starting with write " + std::to_string(first));
     forgive_all();  // reported once
