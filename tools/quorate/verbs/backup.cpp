@@ -7,12 +7,15 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
+
+constexpr Span first_backup_wait = seconds(10);  // enough for a small database
 
 struct BackupArguments {
     std::string dir = default_dir();
@@ -70,6 +73,16 @@ Result<void> check_not_empty_beside(const machine::Layout& layout,
                                  "; to back up this cluster beside it, add --begin-empty");
 }
 
+// A script goes on at once, and what it deletes before the first snapshot is in no backup.
+bool await_first_backup(const machine::Layout& layout, const std::string& store) {
+    const auto target = machine_remote(layout);
+    return Polling(first_backup_wait, milliseconds(200)).until([&] {
+        const auto status = target->status();
+        return status && status->backup.store == store &&
+               status->backup.progress.stored_until != Instant{};
+    });
+}
+
 Exit change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto fine = check_backup_home(layout, change); !fine)
@@ -90,11 +103,13 @@ Exit change_backup(const BackupArguments& arguments, const machine::BackupChange
         warn(
             "the server that leads writes the backup, so every server must have the same disk at " +
             store);
-    std::cout << render(*plan, layout);
-    if (plan->settings.enabled)
-        std::cout << (running_up(layout) ? "to see how far it is: quorate status"
-                                         : "it begins with the next: quorate up")
-                  << in_dir(layout) << "\n";
+    std::cout << render(*plan, layout) << std::flush;
+    if (plan->settings.enabled && !running_up(layout))
+        std::cout << "it begins with the next: quorate up" << in_dir(layout) << "\n";
+    else if (plan->settings.enabled)
+        std::cout << (await_first_backup(layout, store) ? "the store has a backup"
+                                                        : "no snapshot is stored yet")
+                  << "; to see how far it is: quorate status" << in_dir(layout) << "\n";
     else if (!plan->settings.store.empty())
         std::cout << "what is in " << plan->settings.store
                   << " stays; to go on with the same settings: quorate backup enable"
