@@ -17,10 +17,6 @@ std::filesystem::path removal_mark(const machine::Layout& layout) {
     return layout.root() / "removed";
 }
 
-std::filesystem::path former_servers(const machine::Layout& layout) {
-    return layout.root() / "set-aside";
-}
-
 // The entries that belong to one server, and go with it.
 Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout) {
     std::vector<std::string> names = QUORATE_TRY(names_in(layout.root()));
@@ -60,6 +56,10 @@ Result<DirectorySurvey> survey_directory(const machine::Layout& layout) {
     for (const std::string& name : names)
         if (name != "pki" && name != "backup") return DirectorySurvey{other, name};
     return DirectorySurvey{nothing};
+}
+
+std::filesystem::path former_servers(const machine::Layout& layout) {
+    return layout.root() / "set-aside";
 }
 
 std::filesystem::path own_hosts_file(const machine::Layout& layout) {

@@ -32,6 +32,9 @@ TEST_F(Servers, JoinThroughAnyServerAndLeaveAgain) {
     at('b').must({"server", "remove", "a"});
     EXPECT_EQ(at('a').server().await_exit(), 0);
     EXPECT_FALSE(fs::is_empty(at('a').dir() / "set-aside"));
+    const Ran listed =
+        at('a').run_here({test::quorate_binary(), "set-aside", "list", "--dir", at('a').dir()});
+    EXPECT_NE(listed.err.find("of a former server"), std::string::npos) << listed.err;
     await_steady("bc");
     expect_one_line(at('a').run_here(at('a').server_command({"--cluster-init"})), 2,
                     {"was removed", "--start-over"});

@@ -4,6 +4,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/files.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "tools/quorate/home.hpp"
@@ -56,12 +58,14 @@ Exit await_set_aside(const machine::Layout& layout, Span timeout) {
                     "quorate status on another server");
     if (auto moved = servers::set_stopped_server_aside(layout); !moved)
         return fail(Exit::failed, moved.error());
-    std::cout
-        << "this server has left its cluster; its data is in "
-        << (layout.root() / "set-aside").string()
-        << "\nThat includes the token and the key of Quorate's CA; delete it before you give the "
-           "machine away"
-        << std::endl;
+    const std::filesystem::path kept = servers::former_servers(layout);
+    std::cout << "this server has left its cluster";
+    if (const auto names = names_in(kept); !names || !names->empty())
+        std::cout
+            << "; its data is in " << kept.string()
+            << "\nThat includes the token, the key of Quorate's CA and any keys of the backup; "
+               "delete it before you give the machine away";
+    std::cout << std::endl;
     return Exit::ok;
 }
 
@@ -132,6 +136,10 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
               << "\nIt knew the token and the key of Quorate's CA. If others may have it now, run "
               << target.command("token rotate") << " and "
               << target.command("certificates rotate", " --ca") << std::endl;
+    if (present(machine::backup_settings_file(layout)))
+        std::cout << "It also knew the backup's credentials and signing key. Give the store new "
+                     "credentials with "
+                  << target.command("backup enable") << std::endl;
     return Exit::ok;
 }
 

@@ -4,9 +4,11 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "adapters/status/status.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
@@ -69,14 +71,24 @@ Json kept_as_json(const AllKept& kept) {
 }
 
 Exit list_kept(const SetAsideArguments& arguments) {
-    const auto kept = kept_of(arguments, *local_remote(arguments.dir));
+    const auto target = local_remote(arguments.dir);
+    const machine::Layout& layout = target->layout();
+    const auto kept =
+        servers::is_marked_as_removed(layout) ? AllKept{} : kept_of(arguments, *target);
     if (!kept) return kept.error();
+    const std::filesystem::path former = servers::former_servers(layout);
+    const auto names = names_in(former);
+    if (!names) return fail(Exit::failed, names.error());
     if (arguments.output == "json")
         std::cout << json_lines(kept_as_json(*kept)) << std::endl;
-    else if (kept->empty())
-        std::cout << "nothing is set aside" << std::endl;
-    else
+    else if (!kept->empty())
         std::cout << render_kept(*kept) << std::flush;
+    else if (names->empty())
+        std::cout << "nothing is set aside" << std::endl;
+    for (const std::string& name : *names)
+        warn((former / name).string() +
+             ": has the data and the keys of a former server; delete it by hand when you no "
+             "longer need it");
     return Exit::ok;
 }
 
