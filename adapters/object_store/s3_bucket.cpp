@@ -188,7 +188,8 @@ std::string Bucket::advice_for(const S3Call& call, const http::Response& answer)
                (answer.header("date").empty()
                     ? ""
                     : ", while the server's shows " + quoted_in_line(answer.header("date")));
-    if (rejects_credentials(error)) return "check the access key from " + credentials_.source;
+    if (rejects_credentials(error))
+        return "check the access key from " + credentials_.source + ", and its secret";
     if (is_redirect(answer) && !answer.header("location").empty()) {
         const auto to = origin_of(answer.header("location"));
         if (!to) return "the redirect is invalid or does not end; check the server and its proxy";

@@ -55,8 +55,7 @@ sigset_t taken_signals() {
 }
 
 std::string how_it_ended(int status) {
-    if (WIFSIGNALED(status))
-        return std::string("was terminated by ") + ::strsignal(WTERMSIG(status));
+    if (WIFSIGNALED(status)) return "was terminated by signal " + std::to_string(WTERMSIG(status));
     return "exited with code " + std::to_string(WEXITSTATUS(status));
 }
 
@@ -307,8 +306,8 @@ void Supervisor::kill_overdue() {
         }
         slot.killed = true;
         ::kill(slot.pid, SIGKILL);
-        hooks_.print_line("replica " + std::to_string(i) +
-                          ": killing the agent because the grace period has expired");
+        hooks_.print_line("replica " + std::to_string(i) + ": killing the agent because " +
+                          (stops_ > 1 ? "of a second signal" : "the grace period has expired"));
     }
 }
 

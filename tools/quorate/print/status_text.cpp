@@ -57,7 +57,7 @@ std::string backup_summary(const agent::BackupReport& backup) {
     if (!backup.known) return "";
     if (is_off(backup)) return "; no backup";
     if (!backup.running) return "; the backup is not running";
-    const std::string failing = backup.health == BackupHealth::failing ? ", failing since" : "";
+    const std::string failing = backup.health == BackupHealth::failing ? ", but failing now" : "";
     if (!backup.age || backup.progress.stored_until == Instant{})
         return failing.empty() ? "; the backup is starting" : "; the backup is failing";
     return "; backed up " + kubectl::age_text(*backup.age) + " ago" + failing;
