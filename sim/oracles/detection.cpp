@@ -66,10 +66,15 @@ void Detection::look_at_alarm(std::uint8_t o) {
     std::uint64_t of = 0;
     if (stands && !agent.halted()) of = mix(mix(o + 1, agent.life()), etcd.incarnation);
     if (of != 0) ++findings_.counts.accused;
-    if (!overdue(alarms_[o], of, bound())) return;
-    if (agent.state().alarm.phase != AlarmPhase::clear) return;
+    Sight& sight = alarms_[o];
+    const bool late = overdue(sight, of, bound());
+    if (agent.state().alarm.phase != AlarmPhase::clear) sight.noticed_at = world_.kernel.now;
+    // A probe that failed between two audits hides the alarm until the next one.
+    const bool noticed =
+        sight.noticed_at != Instant{} && sight.noticed_at + unknowable > world_.kernel.now;
+    if (!late || noticed) return;
     findings_.report("L4", name(o) + " does not detect a CORRUPT alarm");
-    alarms_[o] = Sight{};
+    sight = Sight{};
 }
 
 // The replica's own agent compares the volume with the record and with what other agents remember.
