@@ -142,9 +142,10 @@ void Live::draw_until_ended() {
         follow_those_that_are_there();
         std::string status;
         if (terminal_) {
-            status = render_status(cluster_status(layout_), colour_ ? Colour::ansi : Colour::none,
-                                   {}, Detail::brief);
-            if (is_stopping_) status = "stopping the replicas; Ctrl-C again kills them\n";
+            status = is_stopping_
+                         ? "stopping the replicas; Ctrl-C again kills them\n"
+                         : render_status(cluster_status(layout_),
+                                         colour_ ? Colour::ansi : Colour::none, {}, Detail::brief);
             read_journals();
         }
         lock.lock();
