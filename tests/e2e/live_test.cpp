@@ -23,6 +23,14 @@ TEST_F(LiveView, SaysPlainLinesWhereThereIsNoTerminal) {
     await_said("etcd exited");
 }
 
+TEST_F(LiveView, TheClusterStartsAlthoughItsOutputIsNotRead) {
+    const auto into_closed_pipe = [](Cluster::Words up) {
+        up.insert(up.begin(), {"bash", "-c", R"(exec > >(true); wait $!; exec "$@")", "bash"});
+        return up;
+    };
+    form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = into_closed_pipe});
+}
+
 // script(1) gives its command a terminal, and writes the terminal's output to the log of this test.
 Cluster::Words on_a_terminal(const Cluster::Words& up) {
     std::string command = "TERM=xterm exec";

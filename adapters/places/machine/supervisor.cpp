@@ -439,7 +439,6 @@ bool is_still_member(const Layout& layout, Ordinal ordinal) {
 void block_signals() {
     const sigset_t set = taken_signals();
     ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
-    ::signal(SIGPIPE, SIG_IGN);  // the cluster runs on when our output is closed
 }
 
 Result<void> end_leftover_agents(const Layout& layout) {

@@ -2,6 +2,7 @@
 // supervises the agents (up/supervise.hpp). It changes nothing before all checks have passed.
 
 #include <algorithm>
+#include <csignal>
 #include <functional>
 #include <iostream>
 
@@ -227,6 +228,8 @@ void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
 }
 
 Exit up(const UpArguments& arguments) {
+    // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
+    ::signal(SIGPIPE, SIG_IGN);
     const auto plan = plan_up(arguments);
     if (!plan) return fail(exit_of(plan.error(), Exit::usage), plan.error());
     const machine::Layout& layout = plan->layout;
