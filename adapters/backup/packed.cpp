@@ -106,8 +106,7 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     const store::Sink unpack = [&](std::string_view bytes) { return unpacker.write(bytes); };
     std::unique_ptr<store::ProgramFilter> age;
     if (packed.encrypted) {
-        auto started = QUORATE_TRY(store::ProgramFilter::start(
-            {"age", "--decrypt", "--identity", private_key.string()}, unpack));
+        auto started = QUORATE_TRY(store::ProgramFilter::start_decryption(private_key, unpack));
         age = std::move(started);
     }
     Sha256 hash;

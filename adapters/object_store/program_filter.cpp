@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -40,7 +41,7 @@ struct Channel {
 
 struct ProgramFilter::Parts {
     Result<void> spawn(const std::vector<std::string>& command,
-                       const std::vector<std::string>& environment) {
+                       const std::vector<std::string>& environment, int descriptor_9 = -1) {
         program = command.front();
         if (!input.open() || !output.open() || !errors.open())
             return failed("create a communication channel", errno, program);
@@ -48,6 +49,7 @@ struct ProgramFilter::Parts {
                                              .input = input.programs->get(),
                                              .output = output.programs->get(),
                                              .errors = errors.programs->get(),
+                                             .descriptor_9 = descriptor_9,
                                              .variables = environment});
         if (!started)
             return refused(started.error().message() + "; install it, or put it in PATH", program);
@@ -152,6 +154,23 @@ Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start(
     auto parts = std::make_unique<Parts>();
     parts->to = std::move(to);
     QUORATE_TRY(parts->spawn(command, environment));
+    return std::unique_ptr<ProgramFilter>(new ProgramFilter(std::move(parts)));
+}
+
+Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start_decryption(
+    const std::filesystem::path& private_key, Sink to) {
+    // Under sudo on a server, this process may read a file that age may not. access(2) answers for
+    // age, which then gets a copy in memory.
+    if (::access(private_key.c_str(), R_OK) == 0 || errno != EACCES)
+        return start({"age", "--decrypt", "--identity", private_key}, std::move(to));
+    const std::string key = QUORATE_TRY(read_file(private_key)).value_or("");
+    const FileDescriptor copy(::memfd_create("identity", MFD_CLOEXEC));
+    if (copy.get() < 0 || ::write(copy.get(), key.data(), key.size()) != std::ssize(key))
+        return failed("copy it into memory", errno, private_key);
+    auto parts = std::make_unique<Parts>();
+    parts->to = std::move(to);
+    QUORATE_TRY(
+        parts->spawn({"age", "--decrypt", "--identity", "/proc/self/fd/9"}, {}, copy.get()));
     return std::unique_ptr<ProgramFilter>(new ProgramFilter(std::move(parts)));
 }
 

@@ -1,6 +1,7 @@
 // Sends a stream of bytes through another program, such as age: its standard input and output.
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,9 @@ class ProgramFilter {
     static Result<std::unique_ptr<ProgramFilter>> start(
         const std::vector<std::string>& command, Sink to,
         const std::vector<std::string>& environment = {});
+    // Starts age, which decrypts with the key in this file.
+    static Result<std::unique_ptr<ProgramFilter>> start_decryption(
+        const std::filesystem::path& private_key, Sink to);
     ~ProgramFilter();  // ends the program
 
     Result<void> write(std::string_view bytes);

@@ -283,8 +283,8 @@ class Encrypted final : public Reader {
         if (!age_) {
             if (search_.how.private_key.empty())
                 return damaged("is encrypted; specify the private key file with --identity");
-            auto started = store::ProgramFilter::start(
-                {"age", "--decrypt", "--identity", search_.how.private_key.string()},
+            auto started = store::ProgramFilter::start_decryption(
+                search_.how.private_key,
                 [this](std::string_view plain) { return content_.write(plain); });
             if (!started) return tl::unexpected(started.error());
             age_ = std::move(*started);
