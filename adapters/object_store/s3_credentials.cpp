@@ -168,7 +168,9 @@ Result<Source> of_profile(const Variables& variables) {
     if (!text)
         return refused(
             "needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a role, or the file " +
-                file.string() + "; see docs/stores.md",
+                file.string() +
+                (std::getenv("SUDO_USER") != nullptr ? "; sudo -E keeps the variables" : "") +
+                "; see docs/stores.md",
             "S3");
     boost::property_tree::ptree all;
     try {

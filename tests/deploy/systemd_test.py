@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -214,6 +215,34 @@ class OtherWaysToInstall(WithMachines):
         self.assertEqual(self.a.must("ls -A /srv/etcd"), "")
         self.a.must(mount)
         self.await_voters("a")
+
+
+class FromUpToAServer(WithMachines):
+    """The user ann has tried `quorate up` in her home, and follows the manual to a server."""
+
+    def setUp(self):
+        super().setUp()
+        self.a.must("useradd --create-home ann; echo 'ann ALL=NOPASSWD: ALL' >/etc/sudoers.d/ann")
+        self.as_ann("quorate up --detach; quorate wait --timeout 5m")
+        for line in commands_in("docs/machine/run.md", "## Start at boot"):
+            self.as_ann(line)
+
+    def as_ann(self, line):
+        return self.a.must(f"su --login ann --command {shlex.quote('set -e; ' + line)}")
+
+    def test_sudo_in_her_home_reaches_the_server(self):
+        self.assertEqual(len(json.loads(self.as_ann("sudo quorate status --output json"))["members"]), 1)
+
+    def test_wait_outlasts_the_start_of_the_server(self):
+        self.a.must("systemctl stop quorate; mkfifo /root/errors")
+        self.a.must("""cd /root; quorate wait --timeout 5m 2>errors &
+            exec <errors; read waiting; systemctl start quorate; cat; wait $!""")
+
+    def test_sudo_decrypts_with_a_key_in_her_home(self):
+        self.a.must("install -d -o quorate /srv/store")
+        self.as_ann("chmod 700 .; age-keygen -o key.txt;"
+                    "sudo quorate snapshot create file:///srv/store --encrypt-to $(age-keygen -y key.txt)")
+        self.assertIn("--token", self.as_ann("sudo quorate restore plan file:///srv/store --identity key.txt"))
 
 
 class InstalledServers(WithMachines):

@@ -68,6 +68,14 @@ std::string etcd_without_agents(const machine::Layout& layout) {
            "); it serves while it has a quorum, but nothing repairs it";
 }
 
+// For messages about a directory that hides the installed server.
+std::string hint_at_server(const machine::Layout& layout) {
+    std::error_code none;
+    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    if (installed.empty() || is_installed(layout)) return "";
+    return "; for the server of this machine, add --dir " + as_word(installed);
+}
+
 }  // namespace
 
 std::string default_dir() {
@@ -76,7 +84,11 @@ std::string default_dir() {
     if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
     std::error_code none;
     const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
-    return installed.empty() || present(working_dir) ? working_dir : installed;
+    if (installed.empty()) return working_dir;
+    // With sudo in the home of a user who has tried `quorate up`, the server is meant.
+    const bool is_anothers_and_stopped =
+        other_owner_of(working_dir) && ::geteuid() == 0 && !running_up(home_at(working_dir));
+    return present(working_dir) && !is_anothers_and_stopped ? working_dir : installed;
 }
 
 Result<void> must_own(const machine::Layout& layout) {
@@ -135,13 +147,21 @@ Result<pid_t> must_run(const machine::Layout& layout) {
                                ", or stop etcd with quorate down" + in_dir(layout),
                            layout.root());
     return unavailable(std::string(is_server(layout) ? "this server" : "the cluster") +
-                           " is not running; start it with " + up,
+                           " is not running; start it with " + up + hint_at_server(layout),
                        layout.root());
 }
 
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
     if (is_pod(layout)) return refused("is in a pod; " + instead, layout.root());
     return {};
+}
+
+Result<void> must_be_a_server(const machine::Layout& layout) {
+    if (is_server(layout)) return {};
+    const std::string hint = hint_at_server(layout);
+    return refused(
+        "is not the directory of a server" + (hint.empty() ? ", and no server is installed" : hint),
+        layout.root());
 }
 
 Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead) {

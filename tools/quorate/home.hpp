@@ -19,8 +19,8 @@ inline constexpr const char* working_dir = "quorate-data";
 // `quorate server install` makes this link to the directory of the server.
 inline constexpr const char* installed_dir_link = "/etc/quorate/data";
 
-// In a pod, the directory of its agent. Otherwise working_dir, unless that is missing and a server
-// is installed.
+// In a pod, the directory of its agent. Otherwise working_dir, unless a server is installed and
+// that is missing, or is for root the stopped cluster of another user.
 std::string default_dir();
 
 // Refused when there is no cluster in the directory.
@@ -33,6 +33,8 @@ Result<pid_t> must_run(const machine::Layout& layout);
 Result<void> must_own(const machine::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
+// Refused in any directory but that of a server.
+Result<void> must_be_a_server(const machine::Layout& layout);
 // Refused in the directory of a server: `instead` names what does this there.
 Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead);
 // Refused in the directory of an adopted member, which its owner's unit runs.

@@ -207,7 +207,9 @@ Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeo
     if (has_unit && ::geteuid() != 0)
         return fail(Exit::usage, "server uninstall: needs root; run it with sudo");
     const bool has_left = servers::is_marked_as_removed(layout);
-    if (!has_unit || is_server(layout) || has_left) {
+    if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left)
+        return fail(Exit::usage, server.error());
+    if (is_server(layout) || has_left) {
         const Exit left = has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
                           : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
                                                                 : leave_cluster(layout, timeout);

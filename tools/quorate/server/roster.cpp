@@ -22,9 +22,8 @@ constexpr Span roster_pause = milliseconds(100);
 // With a state.
 tl::expected<consensus::ServerView, Exit> current_view(const machine::Layout& layout) {
     if (auto runs = must_run(layout); !runs) return tl::unexpected(not_running(runs.error()));
-    if (!is_server(layout))
-        return tl::unexpected(
-            fail(Exit::usage, layout.root().string() + ": is not the directory of a server"));
+    if (auto server = must_be_a_server(layout); !server)
+        return tl::unexpected(fail(Exit::usage, server.error()));
     auto view = servers::ask_view(layout);
     if (view && view->state) return std::move(*view);
     return tl::unexpected(
@@ -160,8 +159,8 @@ Exit leave_cluster(const machine::Layout& layout, Span timeout) {
 }
 
 Exit leave_alone(const machine::Layout& layout, Span timeout) {
-    if (!is_server(layout) && !servers::is_marked_as_removed(layout))
-        return fail(Exit::usage, layout.root().string() + ": is not the directory of a server");
+    if (auto server = must_be_a_server(layout); !server && !servers::is_marked_as_removed(layout))
+        return fail(Exit::usage, server.error());
     if (auto marked = servers::mark_as_removed(layout); !marked)
         return fail(Exit::failed, marked.error());
     return await_set_aside(layout, timeout);

@@ -100,6 +100,10 @@ Result<void> stage_first_data(const ServerArguments& arguments, const machine::L
     source.moment = QUORATE_TRY(moment_of(arguments.moment));
     source.workplace = layout.root();
     print_now("starting with the data from " + QUORATE_TRY(stage_beginning(layout, source, warn)));
+    print_now(
+        "a snapshot has no settings, such as the quota, the release of etcd or the backup; see "
+        "quorate set, quorate upgrade and quorate backup enable");
+    print_now("the CA is new, so every client needs new certificates; see quorate client add");
     return {};
 }
 

@@ -21,8 +21,7 @@ struct TokenArguments {
 
 Result<void> must_have_token(const machine::Layout& layout) {
     QUORATE_TRY(must_be_home(layout));
-    if (is_server(layout)) return {};
-    return refused("is not the directory of a server, and only servers have tokens", layout.root());
+    return must_be_a_server(layout);
 }
 
 Exit create_token(const TokenArguments& arguments) {

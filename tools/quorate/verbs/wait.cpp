@@ -1,4 +1,9 @@
+#include <algorithm>
+#include <iostream>
+
+#include "adapters/clock/clock.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/up/checks.hpp"
@@ -14,6 +19,16 @@ struct WaitArguments : TargetArguments {
     std::string patience = "60s";
 };
 
+// A server starts by itself after a boot. Any other cluster is started by a person.
+Result<void> await_start(const Remote& target, Span timeout) {
+    const Result<void> runs = target.check_running();
+    if (runs || runs.error().kind == FailureKind::refused || !target.prompt().is_on_server)
+        return runs;
+    std::cerr << "waiting: " << text_of(runs.error()) << std::endl;
+    Polling(timeout, milliseconds(200)).until([&] { return target.check_running().has_value(); });
+    return target.check_running();
+}
+
 Exit wait(const WaitArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.patience);
     if (!timeout) return Exit::usage;
@@ -27,9 +42,12 @@ Exit wait(const WaitArguments& arguments) {
             return fail(Exit::usage, fine.error());
         awaited.replicas = static_cast<std::uint32_t>(*arguments.replicas);
     }
-    auto target = find_remote(arguments, Needs::agents);
+    auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
-    return await(*target, awaited, *timeout);
+    const Instant began = clock::since_boot();
+    if (auto runs = await_start(*target, *timeout); !runs) return not_running(runs.error());
+    const Span waited = seconds((clock::since_boot() - began).us / seconds(1).us);
+    return await(*target, awaited, std::max(Span{timeout->us - waited.us}, Span{}));
 }
 
 }  // namespace
