@@ -373,14 +373,19 @@ std::optional<Finding> of_cluster(const State& state) {
         return work(order->survivor, state.cluster.since,
                     "the cluster is being rebuilt from this replica's volume",
                     "stops the old members (step 1 of 3)");
-    if (!some_member_serves(facts))
-        return Finding{Topic::outage,
+    if (!some_member_serves(facts)) {
+        Finding outage{Topic::outage,
                        {},
                        facts.none_serves_since.value_or(Instant{}),
                        "no serving member can be reached",
                        "keeps all data and waits for a quorum",
                        {"check that the replicas are running and can reach each other",
                         log_of(facts.settings.self)}};
+        if (state.cluster.phase == ClusterPhase::quorum_lost)
+            outage.next_step = {"bring the replicas back; if a majority is lost for good, run",
+                                StepAction{ActionKind::plan_recovery}};
+        return outage;
+    }
     const ChangeState& change = state.change;
     if (change.phase == ChangePhase::idle || change.ordinal == no_replica) return std::nullopt;
     return work(change.ordinal, change.since, "its member is being added or removed",

@@ -97,7 +97,10 @@ struct Service::Shared {
             return refused("no member is serving, but quorum only counts as lost after " +
                                to_text(policy.quorum_lost_after) + "; try again then",
                            "recover");
-        return refused("quorum is not lost; there is nothing to recover", "recover");
+        return refused(
+            "quorum is not lost; there is nothing to recover. If members have failed just now, "
+            "repeat this in a few seconds",
+            "recover");
     }
 
     Result<std::string> plan() {

@@ -64,7 +64,7 @@ TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
     Ran nothing_lost;
     cluster().await("a refusal while the members serve", [&] {
         nothing_lost = cluster().command({"recover", "plan"});
-        return nothing_lost.err.ends_with("quorum is not lost; there is nothing to recover\n");
+        return nothing_lost.err.find("there is nothing to recover") != std::string::npos;
     });
     EXPECT_EQ(nothing_lost.err.rfind("quorate: replica ", 0), 0U) << nothing_lost.err;
     EXPECT_EQ(nothing_lost.err.find(".sock"), std::string::npos) << nothing_lost.err;

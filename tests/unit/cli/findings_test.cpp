@@ -71,6 +71,14 @@ TEST_F(Problems, ASteadyClusterHasNone) {
     EXPECT_TRUE(merged().problems.empty()) << printed();
 }
 
+TEST_F(Problems, ALostQuorumNamesTheRecoveryBeforeTheClusterParks) {
+    for (State& state : agents) {
+        test::none_serves(state, minutes(1));
+        state.cluster.phase = ClusterPhase::quorum_lost;
+    }
+    EXPECT_THAT(printed(), HasSubstr("quorate recover plan"));
+}
+
 TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
     without_quorum(agents[2], {2});
     agents[2].facts.probes[Ordinal{2}].status.answers = true;

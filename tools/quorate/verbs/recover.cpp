@@ -18,6 +18,9 @@
 namespace quorate::cli {
 namespace {
 
+// Twice what agents with the default settings take from an approval to the order.
+constexpr Span order_patience = seconds(20);
+
 struct RecoverArguments : SalvageArguments {
     using SalvageArguments::SalvageArguments;
 
@@ -172,6 +175,11 @@ Exit apply(const RecoverArguments& arguments) {
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;
+    // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.
+    Polling(*target, order_patience).until([&] {
+        const auto status = target->status();
+        return status && !(status->parked && status->parked->cause == ParkedBy::quorum);
+    });
     return Exit::ok;
 }
 
