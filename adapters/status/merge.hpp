@@ -44,7 +44,7 @@ Desired desired_of(const ClusterStatus& status);
 
 // ClusterStatus::backup_step in Kubernetes.
 inline constexpr const char* backup_step_in_pods =
-    "to turn it on, set quorate.backup in the Helm values";
+    "to turn it on, set quorate.backup in the Helm values; the pods get it within two minutes";
 
 // What is known of a cluster whether or not its agents answer.
 struct Known {

@@ -111,18 +111,23 @@ Result<void> with_begin_variables(const agent::BackupSpec& backup, const Warn& w
     // A replica that only restarts must not wait for the API server.
     const std::filesystem::path volume = kube::pod_data_dir;
     const bool may_begin = !present(volume / "etcd" / "member");
+    Result<void> secrets;
     if (may_begin && settings.enabled && settings.pod.empty()) {
         (*variables)["QUORATE_BACKUP_STORE"] = settings.store;
         const auto from = variables->find("QUORATE_BEGIN_FROM");
         const bool has_own_key = from != variables->end() && from->second != settings.store &&
                                  std::getenv("AWS_ACCESS_KEY_ID") != nullptr;
-        if (auto fetched = backup.fetch_secrets(settings); !fetched) warn(text_of(fetched.error()));
+        secrets = backup.fetch_secrets(settings);
+        if (!secrets) warn(text_of(secrets.error()));
         if (!has_own_key)
             variables->merge(
                 agent::store_variables(settings, backup.credentials).value_or(agent::Variables()));
     }
     const ScopedVariables scope(*variables);
-    return begin();
+    Result<void> begun = begin();
+    // `kubectl quorate status` shows only the last line of a container that has exited.
+    if (!begun && !secrets) begun.error().what += ". Mend this first: " + text_of(secrets.error());
+    return begun;
 }
 
 Result<void> with_begin_variables(const std::filesystem::path& config, const Warn& warn,

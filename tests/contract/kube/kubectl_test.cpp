@@ -122,7 +122,7 @@ class KubectlQuorate : public testing::Test {
 TEST_F(KubectlQuorate, WhereNoneIsThatIsSaid) {
     const Ran ran = quorate({"status"});
     EXPECT_EQ(ran.status, usage);
-    EXPECT_THAT(ran.err, AllOf(HasSubstr("this namespace has none"), HasSubstr("--namespace")));
+    EXPECT_THAT(ran.err, AllOf(HasSubstr("has none, or does not exist"), HasSubstr("--namespace")));
 }
 
 TEST_F(KubectlQuorate, TheOnlyOneNeedsNoNameAndOneOfTwoDoes) {
@@ -175,6 +175,12 @@ TEST_F(KubectlQuorate, WithoutCredentialsOfItsOwnItTakesThoseOfTheBackup) {
     EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("AWS_ENDPOINT_URL"));
     EXPECT_THAT(quorate({"snapshot", "list", "s3://b/p"}).err, HasSubstr("AWS_ENDPOINT_URL"));
     EXPECT_THAT(quorate({"snapshot", "list", "s3://other/p"}).err, HasSubstr("needs AWS_ACCESS"));
+}
+
+TEST_F(KubectlQuorate, AMissingSecretOfTheBackupIsNamed) {
+    give_the_backup_a_key();
+    must_kubectl({"delete", "secret", "key"});
+    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("key of the backup cannot be used"));
 }
 
 TEST_F(KubectlQuorate, TheKeyOfTheBackupDoesNotReachKubectl) {

@@ -98,7 +98,12 @@ void use_key_of_backup(const Cluster& cluster, const std::string& place) {
     const agent::BackupSettings backup =
         backup_settings_of(cluster).value_or(agent::BackupSettings());
     if (backup.store != place || backup.secret.empty()) return;
-    const Json secret = cluster.get({"secret", backup.secret}).value_or(Json::object());
+    const auto read = cluster.get({"secret", backup.secret});
+    // One command may ask several times.
+    if (static bool has_warned = false; !read && !std::exchange(has_warned, true))
+        warn("the key of the backup cannot be used: " + text_of(read.error()));
+    if (!read) return;
+    const Json& secret = *read;
     const auto value_of = [&](const std::string& name) {
         const std::string kept =
             from_base64(text_field(secret, ("/data/" + name).c_str())).value_or("");

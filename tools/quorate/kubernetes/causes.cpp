@@ -355,6 +355,12 @@ class Inquiry {
 }  // namespace
 
 void add_causes(const Cluster& cluster, Picture& picture) {
+    // Agents of all releases name the way of a machine (U02). A rollout waits for a parked pod.
+    for (Finding& problem : picture.status.problems)
+        if (mentions(problem.what, "the data was written by etcd "))
+            problem.next_step = {
+                "set the Helm value quorate.etcd to the release that wrote the data, then delete "
+                "the pods of these replicas"};
     Inquiry inquiry(cluster,
                     std::ranges::any_of(picture.status.members, &agent::MemberReport::ready));
     for (const auto& [pod, silent_because] : picture.pods) {

@@ -147,9 +147,13 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Amon
         cluster.statefulset_is_missing_ = found.has_value();
     }
     if (!found) {
-        const std::string there = all.empty()
-                                      ? "this namespace has none; choose another with --namespace"
-                                      : "available: " + names_of(all);
+        const auto space = std::ranges::find_if(
+            arguments.passed, [](const auto& one) { return one.first == "--namespace"; });
+        const std::string where =
+            space == arguments.passed.end() ? "this namespace" : "the namespace " + space->second;
+        const std::string there =
+            all.empty() ? where + " has none, or does not exist; choose another with --namespace"
+                        : "available: " + names_of(all);
         const std::string kind =
             among == Among::all ? "a StatefulSet: " : "a Quorate StatefulSet: ";
         return tl::unexpected(
