@@ -98,7 +98,7 @@ std::string fault_observed(const State& before, const Observation& seen) {
         return named(facts.settings.self) + " could not read the cluster record";
     if (std::holds_alternative<AgentStarted>(seen) && before.seq != EventSeq{} && !before.exiting)
         return "the agent of " + named(facts.settings.self) +
-               " restarted after an unclean shutdown";
+               " restarted after a crash, a power cut or a reload";
     return {};
 }
 

@@ -169,7 +169,7 @@ TEST_F(Summary, TheTimeAfterACrashIsUnknown) {
     begin(1);
     probe(0, 10, "sss");
     start(0, 15);
-    EXPECT_SAYS("restarted after an unclean shutdown");
+    EXPECT_SAYS("restarted after a crash, a power cut or a reload");
     EXPECT_SAYS("quorum is unknown for 5.0 s from 00:00:10.");
 }
 

@@ -193,6 +193,9 @@ class Program {
             names.push_back(below.name);
         if (!listed.runs_alone && !listed.path.empty())
             return listed.path + " needs one of: " + CLI::detail::join(names, ", ");
+        if (constexpr std::string_view no_number = "Could not convert: ";
+            message.starts_with(no_number))
+            return message.substr(no_number.size()) + ": must be a number";
         std::ranges::replace(message, '\n', ' ');
         return message;
     }

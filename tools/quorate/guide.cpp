@@ -21,7 +21,7 @@ std::vector<std::string> settings() {
 Guide guide_to_quorate() {
     return {
         .purpose = "Runs etcd and keeps it quorate, on one machine or on several. For Kubernetes, "
-                   "see kubectl quorate.",
+                   "see kubectl quorate. The package has its docs in /usr/share/doc/quorate.",
         .groups = {
             {"Start and stop",           {"up", "down", "server", "token"}},
             {"Bring your data",          {"adopt", "migrate"}},
@@ -111,6 +111,7 @@ Guide guide_to_plugin() {
             {"scale", "set the Helm value controlPlane.statefulSet.highAvailability.replicas"},
             {"set", "set the Helm values under quorate.settings"},
             {"backup", "set the Helm values under quorate.backup, or run kubectl quorate snapshot"},
+            {"completion", "kubectl's own completion covers this plugin; see docs/reference/commands.md"},
             {"up", "run helm install"}, {"install", "run helm install"}},
         .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",

@@ -55,9 +55,9 @@ Result<void> hand_over(Remote& target, const std::function<Result<std::string>(O
     return unknown("no agent has confirmed the request (" + silence + ")" + see_status, "");
 }
 
-std::string how_to_go_on(const Remote& target) {
+std::string how_to_go_on(const Remote& target, bool can_be_cancelled) {
     return "the agents go on; to follow: " + target.command("wait", " --for steady") +
-           "; to cancel: " + target.command("abort");
+           (can_be_cancelled ? "; to cancel: " + target.command("abort") : "");
 }
 
 Exit report_unsuccessful(const Operation& operation) {
@@ -130,7 +130,8 @@ Result<void> request_operation(Remote& target, const Operation& request) {
 }
 
 Exit watch_operation(Remote& target, OperationId id, Span timeout) {
-    const LastWords words("stopped watching; " + how_to_go_on(target));
+    bool can_be_cancelled = true;
+    std::optional<LastWords> words("stopped watching; " + how_to_go_on(target, can_be_cancelled));
     Watched watched(id);
     Progress progress(std::cout);
     Result<ClusterStatus> status = unavailable("no agent answers", "");
@@ -142,6 +143,8 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
         watched.see(*status);
         if (watched.position() > before) polling.restart_timeout();
         if (!watched.report()) continue;
+        if (!watched.report()->can_be_cancelled && std::exchange(can_be_cancelled, false))
+            words.emplace("stopped watching; " + how_to_go_on(target, can_be_cancelled));
         const Operation& operation = watched.report()->operation;
         const bool is_withdrawn = operation.stage == OperationStage::reverting
                                       ? watched.is_replaced()
@@ -168,9 +171,10 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
     const std::string title = watched.report() ? watched.report()->operation.title : "operation";
     const Exit exit =
         fail(status && status->parked ? Exit::refused : Exit::timed_out,
-             title + (watched.has_ended() ? ": done, but the cluster is not steady" + after +
-                                                "see " + target.command("status")
-                                          : ": not finished" + after + how_to_go_on(target)));
+             title + (watched.has_ended()
+                          ? ": done, but the cluster is not steady" + after + "see " +
+                                target.command("status")
+                          : ": not finished" + after + how_to_go_on(target, can_be_cancelled)));
     if (status) print_problems(*status);
     return exit;
 }

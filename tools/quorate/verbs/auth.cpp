@@ -25,7 +25,8 @@ Result<void> check_clients_have_users(const Remote& target, const std::vector<Cl
             return refused(
                 "has no etcd user and would be locked out, so nothing was changed; run " +
                     target.command("client add " + client.name) +
-                    (client.uses_gateway ? " --for gateway --password-file FILE" : ""),
+                    (client.uses_gateway ? " --for gateway --password-file FILE" : "") +
+                    " --prefix PREFIX, or the same with --all-keys",
                 "client " + client.name);
     return {};
 }

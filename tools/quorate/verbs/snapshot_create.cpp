@@ -93,7 +93,7 @@ Exit create_snapshot(const CreateArguments& arguments, const std::filesystem::pa
               << render_size(taken.db_size) << ", " << std::fixed << std::setprecision(1)
               << seconds_taken << " s, "
               << (taken.proof ? "matches " + member->origin.member + " by hash"
-                              : "not compared: " + member->origin.member + " returned no hash")
+                              : "not compared with " + member->origin.member)
               << std::endl;
     return Exit::ok;
 }
