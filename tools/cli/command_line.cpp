@@ -92,7 +92,8 @@ VerbSyntax syntax_of(const CLI::App& app, const Guide& guide) {
     for (const CLI::Option* option : app.get_options())
         if (option != app.get_help_ptr() && option != app.get_version_ptr())
             verb.options.push_back(syntax_of(*option));
-    std::ranges::stable_partition(verb.options, &OptionSyntax::is_argument);
+    std::stable_partition(verb.options.begin(), verb.options.end(),
+                          std::mem_fn(&OptionSyntax::is_argument));
     for (const CLI::App* below : app.get_subcommands({}))
         if (!is_internal(path_of(*below), guide)) verb.verbs.push_back(syntax_of(*below, guide));
     return verb;
