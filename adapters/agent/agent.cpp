@@ -107,7 +107,7 @@ class Agent {
           tick_timer_(loop_),
           stop_(loop_, place, config_.desired_wait, *log_,
                 {poster(), [this](const Desired& desired) { feed_.desired_is(desired); },
-                 [this](std::string reason) { leave(std::move(reason)); }}),
+                 [this](const std::string& reason) { leave(reason); }}),
           control_plane_(loop_, config_.control_plane, {logger(), [this] { count_exits(); }}) {
         if (config_.backup) backup_.emplace(loop_, tasks_, *config_.backup, logger());
     }
@@ -178,7 +178,7 @@ class Agent {
     Outbox::Hooks outbox_hooks() {
         return {poster(),
                 [this](Instant at) { inbox_.wake(at); },
-                [this](std::string reason) { leave(std::move(reason)); },
+                [this](const std::string& reason) { leave(reason); },
                 [this](const std::vector<Ordinal>& peers) { peers_.ask(peers); },
                 [this] { return inbox_.state().facts.desired; },
                 [this] { return inbox_.state().facts.record; },
@@ -265,7 +265,7 @@ class Agent {
         loop_.stop();
     }
 
-    void leave(std::string reason) {
+    void leave(const std::string& reason) {
         if (std::exchange(leaves_, true)) return;
         log_->line(log::Level::info, "exit: " + reason);
         control_plane_.leave([this] { loop_.post([this] { loop_.stop(); }); });

@@ -31,8 +31,8 @@ std::vector<ListedMember> successors(etcd::Client& client, MemberId own, MemberI
     auto* list = std::get_if<MemberList>(&answer);
     if (list == nullptr) return {};
     std::erase_if(list->members, [&](const auto& one) { return one.learner || one.id == own; });
-    std::ranges::stable_partition(list->members,
-                                  [&](const auto& one) { return one.id == preferred; });
+    std::stable_partition(list->members.begin(), list->members.end(),
+                          [&](const auto& one) { return one.id == preferred; });
     return list->members;
 }
 

@@ -380,8 +380,7 @@ void Outbox::at_store(const Command& command, Work work) {
 void Outbox::in(Tasks& tasks, const Command& command, Work work) {
     tasks.run([this, id = command.id, work = std::move(work)] {
         CommandEnded outcome = work(id);
-        return std::function<void()>(
-            [this, outcome = std::move(outcome)] { ended(std::move(outcome)); });
+        return std::function<void()>([this, outcome = std::move(outcome)] { ended(outcome); });
     });
 }
 

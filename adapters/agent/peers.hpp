@@ -46,7 +46,7 @@ class Peers {
         std::function<void(Ordinal)> on_report = [](Ordinal) {};
         std::function<void(const char*)> refused = [](const char*) {};  // counted by reason
         // On the thread of peer::Server; see its Handlers.
-        std::function<void(Ordinal, std::string)> came_from = [](Ordinal, std::string) {};
+        std::function<void(Ordinal, std::string)> came_from = [](Ordinal, const std::string&) {};
         // Another agent asks to drain this member, given in hex. Calls back if that was done.
         std::function<void(const std::string& member, std::function<void()> drained)> drain = {};
     };

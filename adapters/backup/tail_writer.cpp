@@ -88,7 +88,7 @@ bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, I
         pending_size_ += change->record.size();
         pending_.push_back(std::move(*change));
     }
-    ask_for_leases(member, std::move(leases));
+    ask_for_leases(member, leases);
     if (pending_.empty()) written_until_ = pending_until_;
     return true;
 }
@@ -203,7 +203,7 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
 }
 
 // Once for each piece, because a client may grant the same id again with another time.
-void TailWriter::ask_for_leases(etcd::Client& member, std::set<std::int64_t> ids) {
+void TailWriter::ask_for_leases(etcd::Client& member, const std::set<std::int64_t>& ids) {
     for (const std::int64_t id : ids) {
         // A member that does not answer would cost the deadline for each of them.
         const auto answer = unanswered_leases_.empty() ? member.lease_granted(id, member_deadline)

@@ -96,7 +96,7 @@ class TailWriter {
         Revision last;  // the changes after it were taken here
     };
 
-    void ask_for_leases(etcd::Client& member, std::set<std::int64_t> ids);
+    void ask_for_leases(etcd::Client& member, const std::set<std::int64_t>& ids);
     Result<void> note_users(store::ObjectStore& to) const;
 
     Manifest snapshot_;

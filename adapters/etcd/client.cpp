@@ -229,15 +229,15 @@ Result<std::unique_ptr<Client>> Client::create(Endpoint endpoint, std::optional<
                                                std::optional<Tls> peer_tls) {
     auto url = parse_url_for(endpoint.client_url, tls);
     if (!url) return tl::unexpected(url.error());
-    if (!peer_tls) peer_tls = tls;
+    auto link = Link::create(*url, tls, std::move(endpoint.address), std::move(endpoint.login));
+    if (!link) return tl::unexpected(link.error());
+    if (!peer_tls) peer_tls = std::move(tls);
     std::optional<Url> peer_url;
     if (!endpoint.peer_url.empty()) {
         auto parsed = parse_url_for(endpoint.peer_url, peer_tls);
         if (!parsed) return tl::unexpected(parsed.error());
         peer_url = std::move(*parsed);
     }
-    auto link = Link::create(*url, tls, std::move(endpoint.address), std::move(endpoint.login));
-    if (!link) return tl::unexpected(link.error());
     return std::unique_ptr<Client>(new Client(
         std::make_unique<Wire>(Wire{std::move(*link), std::move(peer_url), std::move(peer_tls)})));
 }

@@ -29,7 +29,7 @@ bool is_about_users(const Refused& refused);
 
 template <class T>
 Answer<T> not_done(NotDone why) {
-    return std::visit([](auto&& reason) -> Answer<T> { return std::move(reason); }, std::move(why));
+    return std::visit([](auto& reason) -> Answer<T> { return std::move(reason); }, why);
 }
 
 }  // namespace quorate::etcd

@@ -16,7 +16,7 @@ class RealMigration final : public MigrationPorts {
                   MigrationTarget& target)
         : files_(files), state_(state), source_(source), target_(target) {}
 
-    Result<void> run_to_its_end(MigrationRun own) {
+    Result<void> run_to_its_end(const MigrationRun& own) {
         const MigrationPhase goal = own.aborts ? MigrationPhase::aborted : MigrationPhase::done;
         if (state_.runs.size() >= runs_kept) state_.runs.erase(state_.runs.begin());
         state_.runs.push_back(own);
@@ -134,9 +134,9 @@ class RealMigration final : public MigrationPorts {
 }  // namespace
 
 Result<void> run_migration_tasks(const MigrationFiles& files, MigrationState& state,
-                                 MigrationRun run, const OpenSource& source,
+                                 const MigrationRun& run, const OpenSource& source,
                                  MigrationTarget& target) {
-    return RealMigration(files, state, source, target).run_to_its_end(std::move(run));
+    return RealMigration(files, state, source, target).run_to_its_end(run);
 }
 
 }  // namespace quorate::migration

@@ -40,7 +40,7 @@ using OpenSource = std::function<Result<Source*>()>;
 // `state.phase` says how far the run came. Fails with the reason if a task has failed, a rule has
 // stopped the run, or it was asked to stop before its goal.
 Result<void> run_migration_tasks(const MigrationFiles& files, MigrationState& state,
-                                 MigrationRun run, const OpenSource& source,
+                                 const MigrationRun& run, const OpenSource& source,
                                  MigrationTarget& target);
 
 }  // namespace quorate::migration

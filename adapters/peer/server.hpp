@@ -26,7 +26,8 @@ struct Handlers {
     std::function<std::optional<PeerReport>()> report;
     std::function<void(Ordinal from, PeerReport report)> on_report;
     // The address from which the agent connected, empty on a unix socket. Called with each report.
-    std::function<void(Ordinal from, std::string address)> came_from = [](Ordinal, std::string) {};
+    std::function<void(Ordinal from, std::string address)> came_from = [](Ordinal,
+                                                                          const std::string&) {};
     // `what`: one line, with the cause and the next step.
     std::function<void(Doubt doubt, std::string what)> doubted = [](Doubt, const std::string&) {};
     // Client::drain(). `member` is as the other agent sent it. True: the member has no clients now.

@@ -116,7 +116,8 @@ ClusterRecord with_stage(const Facts& facts, OperationStage stage, std::string f
     ClusterRecord record = *facts.record;
     record.operation->stage = stage;
     // A longer text would not fit into one line of `quorate status`, nor into a small record.
-    record.operation->failure = failure.substr(0, 2 * limits::detail_max);
+    failure.resize(std::min(failure.size(), 2 * limits::detail_max));
+    record.operation->failure = std::move(failure);
     return record;
 }
 

@@ -314,7 +314,7 @@ Words discontinuity_alone(const State& state) {
     const std::string name = discontinuity_of(state.facts);
     return {.name = name, .detail = name};
 }
-Words with_memory(std::string name, const Facts& facts) {
+Words with_memory(const std::string& name, const Facts& facts) {
     const std::string remembered = more_remembered(facts);
     return {.name = name, .detail = remembered.empty() ? name : name + ": " + remembered};
 }

@@ -7,7 +7,7 @@
 namespace quorate::pod {
 
 void choose_generation(agent::AgentConfig& config, RecordStore& store,
-                       std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                       const std::shared_ptr<const kube::Client>& client, const kube::Names& names,
                        const Warn& warn) {
     config.generation.keep = [client, names, dir = config.paths.pki](OperationId rollout) {
         return kube::advance_ca(pki::RolloutPoint::after_restarts, rollout, *client, names, dir);

@@ -16,7 +16,7 @@ namespace quorate::pod {
 // once the volume has a CA, with which the record is signed. While the API server is silent, the
 // agent starts with no generation and is restarted again later.
 void choose_generation(agent::AgentConfig& config, RecordStore& store,
-                       std::shared_ptr<const kube::Client> client, const kube::Names& names,
+                       const std::shared_ptr<const kube::Client>& client, const kube::Names& names,
                        const Warn& warn);
 
 }  // namespace quorate::pod

@@ -34,8 +34,9 @@ Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
     std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
     if (names.empty()) return std::filesystem::path();
     // The lock is in this one, and keeps other processes away only while they can find it.
-    std::ranges::stable_partition(
-        names, [&](const std::string& name) { return layout.root() / name != layout.cluster(); });
+    std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
+        return layout.root() / name != layout.cluster();
+    });
     const std::filesystem::path folder =
         former_servers(layout) /
         QUORATE_TRY(free_name(former_servers(layout), "", reason, clock::wall()));
