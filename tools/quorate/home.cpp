@@ -85,7 +85,7 @@ std::string default_dir() {
     std::error_code none;
     const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
     if (installed.empty()) return working_dir;
-    // With sudo in the home of a user who has tried `quorate up`, the server is meant.
+    // With sudo in a home that has the remains of `quorate up`, the server is meant.
     const bool is_anothers_and_stopped =
         other_owner_of(working_dir) && ::geteuid() == 0 && !running_up(home_at(working_dir));
     return present(working_dir) && !is_anothers_and_stopped ? working_dir : installed;
