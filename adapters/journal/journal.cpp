@@ -159,8 +159,9 @@ Result<void> Journal::prune() {
 
     // Flushed before and after, so that the deletion is alone in its table file: together with new
     // records that file would span all keys, and compacting it would rewrite the whole journal.
+    // The identity of a new journal is flushed too, since it would keep every later log file.
     rocksdb::WriteBatch batch;
-    Status status = store_->db->Flush({}, {records, snapshots});
+    Status status = store_->db->Flush({}, {store_->db->DefaultColumnFamily(), records, snapshots});
     if (status.ok()) status = batch.DeleteRange(records, begin, records_end);
     if (status.ok()) status = batch.DeleteRange(snapshots, begin, snapshots_end);
     if (status.ok()) status = write_synced(*store_, batch);

@@ -167,6 +167,17 @@ TEST_F(JournalFiles, ASnapshotOfAFutureRecordIsRefused) {
 
 // Pruning.
 
+TEST_F(JournalFiles, TheFirstPruningOfANewJournalFreesItsLogs) {
+    max_bytes_ = Bytes{std::uint64_t{1} << 20};
+    const Opened opened = Open();
+    while (opened.journal->first() <= EventSeq{1}) {
+        Append(*opened.journal, 16, 4000);
+        PutSnapshot(*opened.journal, "state");
+        ASSERT_TRUE(opened.journal->prune());
+    }
+    EXPECT_LT(opened.journal->size().value, max_bytes_.value * 3 / 4);
+}
+
 TEST_F(JournalFiles, PruningStaysUnderTheSizeAndKeepsTheTailExactly) {
     max_bytes_ = Bytes{std::uint64_t{32} << 20};
     constexpr std::size_t kSize = 4000;
