@@ -54,9 +54,9 @@ Result<void> take(const fs::path& dir, const std::optional<Ca>& own, const Ca& i
     if (!own || pki::follows(in_secret, *own)) return pki::write_ca(dir, in_secret);
     if (pki::follows(*own, in_secret)) return {};
     return refused("belongs to a different certificate authority than " + to_text(resource) +
-                       "; restore the Secret that this volume was created with. If the volume is "
-                       "left from a cluster that you have removed, delete its "
-                       "PersistentVolumeClaim and the pod; that deletes its data",
+                       "; restore the Secret that this volume was created with, or move this "
+                       "directory elsewhere to use the new CA. If the volume is left from a "
+                       "cluster whose data you have deleted, delete its claim and the pod too",
                    dir);
 }
 

@@ -242,7 +242,8 @@ class FromUpToAServer(WithMachines):
         self.a.must("install -d -o quorate /srv/store")
         self.as_ann("chmod 700 .; age-keygen -o key.txt;"
                     "sudo quorate snapshot create file:///srv/store --encrypt-to $(age-keygen -y key.txt)")
-        self.assertIn("--token", self.as_ann("sudo quorate restore plan file:///srv/store --identity key.txt"))
+        plan = self.as_ann("sudo quorate restore plan file:///srv/store --identity key.txt")
+        self.as_ann("sudo " + re.search(r"quorate restore apply .*", plan).group())
 
 
 class InstalledServers(WithMachines):
