@@ -190,7 +190,11 @@ TEST(Conditions, WhereNoMemberServesThereIsNoQuorum) {
     EXPECT_EQ(seen["Quorum"].message, waiting);
     EXPECT_EQ(seen["Quorum"], quorum(Status::no, "NoVoterServes", waiting));
     seen.state.cluster.phase = ClusterPhase::quorum_lost;
-    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "QuorumLost", waiting));
+    const char* lost =
+        "cluster: no serving member can be reached (1 of 3 voters answers); Quorate: keeps all "
+        "data and waits for a quorum; next step: bring the replicas back; if a majority is lost "
+        "for good, run: quorate recover plan";
+    EXPECT_EQ(seen["Quorum"], quorum(Status::no, "QuorumLost", lost));
     seen.state.cluster.phase = ClusterPhase::parked;
     seen.state.cluster.reason = "quorum is lost";
     seen.state.cluster.next_step = {"recover plan"};
