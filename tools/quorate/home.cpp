@@ -70,20 +70,23 @@ std::string etcd_without_agents(const machine::Layout& layout) {
 
 // For messages about a directory that hides the installed server.
 std::string hint_at_server(const machine::Layout& layout) {
-    std::error_code none;
-    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    const std::string installed = installed_dir();
     if (installed.empty() || is_installed(layout)) return "";
     return "; for the server of this machine, add --dir " + as_word(installed);
 }
 
 }  // namespace
 
+std::filesystem::path installed_dir() {
+    std::error_code none;
+    return std::filesystem::read_symlink(installed_dir_link, none);
+}
+
 std::string default_dir() {
     if (const char* named = std::getenv("QUORATE_DIR"); named != nullptr && *named != '\0')
         return named;
     if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
-    std::error_code none;
-    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    const std::string installed = installed_dir();
     if (installed.empty()) return working_dir;
     // With sudo in a home that has the remains of `quorate up`, the server is meant.
     const bool is_anothers_and_stopped =
@@ -187,7 +190,7 @@ std::string start_command(const machine::Layout& layout) {
 
 bool is_installed(const machine::Layout& layout) {
     std::error_code none;
-    return std::filesystem::read_symlink(installed_dir_link, none) == layout.root() ||
+    return installed_dir() == layout.root() ||
            std::filesystem::equivalent(installed_dir_link, layout.root(), none);
 }
 

@@ -18,6 +18,8 @@ using machine::is_held;
 inline constexpr const char* working_dir = "quorate-data";
 // `quorate server install` makes this link to the directory of the server.
 inline constexpr const char* installed_dir_link = "/etc/quorate/data";
+// Where that link points. Empty: no server is installed.
+std::filesystem::path installed_dir();
 
 // In a pod, the directory of its agent. Otherwise working_dir, unless a server is installed and
 // that is missing, or is for root the stopped cluster of another user.

@@ -149,8 +149,7 @@ Result<void> remove_service() {
 }  // namespace
 
 std::string service_dir() {
-    std::error_code none;
-    const std::string installed = std::filesystem::read_symlink(installed_dir_link, none);
+    const std::string installed = installed_dir();
     return installed.empty() ? default_service_dir : installed;
 }
 
