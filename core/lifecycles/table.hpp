@@ -1,4 +1,4 @@
-// How the rules of a lifecycle are written. The only header that includes Boost.MSM.
+// How the rules of a lifecycle are written. The only header that uses Boost.MSM.
 //
 //     {P03, starting, etcd_has_exited, note_exit, backing_off, "etcd exited too early"}
 //
