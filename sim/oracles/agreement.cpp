@@ -6,6 +6,13 @@
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
+namespace {
+
+RecordRevision revision_of(const consensus::Proposal& proposal) {
+    return proposal.state.record ? proposal.state.record->revision : RecordRevision{};
+}
+
+}  // namespace
 
 Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) {
     return {acceptor.promised, acceptor.accepted ? acceptor.accepted->rank : consensus::Rank{}};
@@ -52,7 +59,10 @@ bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
                                     " chosen, which does not continue proposal " +
                                     std::to_string(newest_.rank.index));
     findings_.counts.takeovers += is_takeover ? 1 : 0;
-    went_back_ = loses && proposal.state.record != newest_.state.record;
+    // Rounds of a server that went on alone raise the index, and leave the record as old as it was.
+    const bool may_be_older = (is_takeover || acceptor_was_rolled_back_) &&
+                              revision_of(proposal) <= revision_of(newest_);
+    went_back_ = (loses || may_be_older) && proposal.state.record != newest_.state.record;
     if (loses) index_before_round_.fill(0);
     newest_ = proposal;
     return true;
