@@ -13,9 +13,8 @@ namespace {
 bool may_have_run(const State& state) {
     const ReplicaEntry* entry = own_entry(state.facts);
     if (entry == nullptr || !may_run_etcd(entry->claim)) return false;
-    // No agent remembers a member that has never had one. The copy of the record on a volume is
-    // from before its start, and has only announced that.
-    if (is_unadopted(entry->claim)) return entry->nonce.value != 0 || entry->nonce_next.value != 0;
+    // A member that is to be adopted has run, and under an agent too if the record went back.
+    if (is_unadopted(entry->claim)) return true;
     if (state.facts.record->stage == RecordStage::gathering) return false;
     return entry->nonce.value != 0 || state.replica.written_at == Instant{};
 }
@@ -275,7 +274,16 @@ bool all_have_reported(const Facts& facts, const Now& now) {
 }
 
 bool peers_have_reported(const State& state) {
-    return !may_have_run(state) || all_have_reported(state.facts, state.now);
+    const Facts& facts = state.facts;
+    if (!may_have_run(state) || all_have_reported(facts, state.now)) return true;
+    // To wait for agents that do not exist yet would make each handover last `peers_wait` longer.
+    const auto has_had_no_agent = [&](Ordinal replica) {
+        const ReplicaEntry* entry = facts.record->replicas.find(replica);
+        return entry != nullptr && is_unadopted(entry->claim) && entry->nonce.value == 0 &&
+               entry->nonce_next.value == 0;
+    };
+    return has_had_no_agent(facts.settings.self) &&
+           std::ranges::all_of(silent_peers(facts), has_had_no_agent);
 }
 
 }  // namespace quorate

@@ -88,7 +88,8 @@ bool all_have_reported(const Facts& facts, const Now& now);
 
 // Before etcd starts, no report needs to be awaited: all have come, or nothing can have run under
 // this identity. In the second case the record alone decides, so replicas that start together, or
-// alone, never wait for each other.
+// alone, never wait for each other. The first start of an adopted member waits only for the
+// replicas that have had an agent.
 bool peers_have_reported(const State& state);
 
 }  // namespace quorate

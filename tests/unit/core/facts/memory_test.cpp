@@ -237,14 +237,30 @@ TEST(PeersMemory, TheOnlyReplicaWaitsForNoPeer) {
     EXPECT_TRUE(peers_have_reported(state));
 }
 
-TEST(PeersMemory, IsAwaitedForAnAdoptedMemberOnceAStartWasAnnounced) {
+// No member has run under an agent yet, and this is the first to be handed over.
+State adopting_the_first_member() {
     State state = examining_the_volume();
-    ReplicaEntry& entry = state.facts.record->replicas[state.facts.settings.self];
-    entry.claim = VolumeClaim::adopting;
-    entry.nonce = Nonce{};
+    for (auto& [ordinal, entry] : state.facts.record->replicas) {
+        const bool is_own = ordinal == state.facts.settings.self;
+        entry.claim = is_own ? VolumeClaim::adopting : VolumeClaim::foreign;
+        entry.nonce = entry.nonce_next = Nonce{};
+    }
+    return state;
+}
+
+TEST(PeersMemory, IsAwaitedForAnAdoptedMemberOnceAStartWasAnnounced) {
+    State state = adopting_the_first_member();
     EXPECT_TRUE(peers_have_reported(state));
-    entry.nonce_next = Nonce{9};
+    state.facts.record->replicas[state.facts.settings.self].nonce_next = Nonce{9};
     EXPECT_FALSE(peers_have_reported(state));
+}
+
+TEST(PeersMemory, OfAnAdoptedReplicaIsAwaitedBeforeTheFirstStartOfTheNext) {
+    State state = adopting_the_first_member();
+    state.facts.record->replicas[Ordinal{0}].claim = VolumeClaim::holding;
+    EXPECT_FALSE(peers_have_reported(state));
+    state = observe(state, report(0)).next;
+    EXPECT_TRUE(peers_have_reported(state)) << "replica 2 has no agent to wait for";
 }
 
 TEST(PeersMemory, APeerThatReportedInThisLifeIsNotAwaitedAgain) {
