@@ -60,8 +60,8 @@ bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
                                     std::to_string(newest_.rank.index));
     findings_.counts.takeovers += is_takeover ? 1 : 0;
     // Rounds of a server that went on alone raise the index, and leave the record as old as it was.
-    const bool may_be_older = (is_takeover || acceptor_was_rolled_back_) &&
-                              revision_of(proposal) <= revision_of(newest_);
+    const bool may_be_older =
+        (is_takeover || acceptor_was_rolled_back_) && revision_of(proposal) <= revision_of(newest_);
     went_back_ = (loses || may_be_older) && proposal.state.record != newest_.state.record;
     if (loses) index_before_round_.fill(0);
     newest_ = proposal;

@@ -100,6 +100,15 @@ TEST_F(Returning, DownAndUpAgainIsTheSameCluster) {
     is_the_same_cluster_after_down_and_up("parallel");
 }
 
+TEST_F(Returning, UpSucceedsAlthoughTheReaderOfItsOutputHasEnded) {
+    form({.replicas = 1, .policy = "parallel", .set = {}});
+    cluster().stop_all();
+    const Ran up = run({"/bin/bash", "-c", R"(exec > >(:); wait $!; exec "$@")", "bash",
+                        quorate_binary(), "up", "--detach", "--dir", cluster().layout().root()});
+    EXPECT_EQ(up.status, 0) << up.err;
+    cluster().await_steady(1);
+}
+
 // Replica 0 alone cannot serve, so a controller that waits until it is ready would wait for ever.
 TEST_F(Returning, DownAndUpAgainInOrderDoesNotWaitForAQuorumThatIsNotStarted) {
     is_the_same_cluster_after_down_and_up("ordered");

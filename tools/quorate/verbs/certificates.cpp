@@ -2,7 +2,6 @@
 #include "tools/quorate/remote/certificates.hpp"
 #include <iostream>
 #include <nlohmann/json.hpp>
-#include <ranges>
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -74,7 +73,9 @@ Exit print_certificates(const Remote&, const std::vector<Reply<CertificateFolder
             continue;
         }
         all.emplace_back(json_of_folder(*folder)).emplace("pod", replica.name);
-        for (auto& row : rows_of_folder(*folder) | std::views::drop(1)) {
+        CertificateRows own = rows_of_folder(*folder);
+        own.erase(own.begin());  // the headings
+        for (auto& row : own) {
             row.insert(row.begin(), replica.name);
             rows.push_back(std::move(row));
         }

@@ -255,7 +255,10 @@ Exit up(const UpArguments& arguments) {
     if (settled != Exit::ok) return settled;
     print_remarks(arguments, *plan);
     machine::block_signals();
-    return arguments.detach ? supervise_detached(*plan, *held) : supervise_attached(*plan);
+    const Exit exit =
+        arguments.detach ? supervise_detached(*plan, *held) : supervise_attached(*plan);
+    std::cout.clear();  // the result of this verb is the cluster, not its output
+    return exit;
 }
 
 }  // namespace
