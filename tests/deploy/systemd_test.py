@@ -332,6 +332,35 @@ class InstalledServers(WithMachines):
         self.await_voters("abc")
         self.assert_key_is_kept()
 
+    def test_the_manual_leads_to_the_backup_when_all_disks_are_lost(self):
+        for server in self.servers:
+            server.must("install -d -o quorate /srv/store")
+        self.a.must("quorate snapshot create file:///srv/store")
+        for server in self.servers:
+            server.must("systemctl stop quorate; find /var/lib/quorate -mindepth 1 -delete")
+        forget, found = commands_in("docs/servers/failures.md", "## All disks are lost")
+        found = found.replace("STORE", "file:///srv/store")
+        for astray in ("quorate up --detach", found, "quorate status", "quorate server leave --alone"):
+            self.assertIn(forget, self.a.attempt(astray).stderr, astray)
+        for server in self.servers:
+            server.must("systemctl --no-block start quorate")
+        until("the advice", lambda: forget in self.a.must("journalctl --unit quorate"))
+        for server in self.servers:
+            server.must(forget)
+        join = re.search(r"quorate server install --server .*", self.a.must(found)).group()
+        self.b.must(join)
+        self.c.must(join)
+        self.await_voters("abc")
+        self.assertEqual(self.c.must(". /var/lib/quorate/client.env; etcdctl get greeting"), "greeting\nhello\n")
+
+    def test_a_repeated_install_restarts_the_agent_only_for_another_option(self):
+        agent = self.b.pid_of("agent")
+        self.b.must("quorate server install")
+        self.await_voters("abc")
+        self.assertNotIn("reloading", self.b.must("journalctl --sync; journalctl --unit quorate"))
+        self.b.must("quorate server install --tls-san b.example")
+        until("the end of the agent", lambda: self.b.attempt(f"test -e /proc/{agent}").returncode != 0)
+
     def test_the_manual_gives_k3s_its_flags(self):
         printed = "".join(self.b.must(line) for line in commands_in("docs/servers/k3s.md", "**2. "))
         flags = dict(re.findall(r"--datastore-(\w+)=(\S+)", printed))

@@ -75,6 +75,13 @@ std::string hint_at_server(const machine::Layout& layout) {
     return "; for the server of this machine, add --dir " + as_word(installed);
 }
 
+tl::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
+    return unavailable(std::string("is empty: this server has not joined again yet; see systemctl "
+                                   "status quorate. ") +
+                           servers::all_disks_lost_step,
+                       layout.root());
+}
+
 }  // namespace
 
 std::filesystem::path installed_dir() {
@@ -129,11 +136,7 @@ Result<void> must_be_home(const machine::Layout& layout) {
     if (servers::is_marked_as_removed(layout))
         return refused("this server was removed from its cluster; run the command on another one",
                        layout.root());
-    if (is_installed(layout) && !std::filesystem::exists(layout.setup(), error))
-        return unavailable(
-            "is empty: this server has not joined again yet; start it with systemctl "
-            "start quorate, and see journalctl --unit quorate",
-            layout.root());
+    if (awaits_rejoining(layout)) return not_rejoined(layout);
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
         return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                            ", or specify another directory with --dir",
@@ -161,6 +164,7 @@ Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::stri
 
 Result<void> must_be_a_server(const machine::Layout& layout) {
     if (is_server(layout)) return {};
+    if (awaits_rejoining(layout)) return not_rejoined(layout);
     const std::string hint = hint_at_server(layout);
     return refused(
         "is not the directory of a server" + (hint.empty() ? ", and no server is installed" : hint),
@@ -168,6 +172,7 @@ Result<void> must_be_a_server(const machine::Layout& layout) {
 }
 
 Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead) {
+    if (awaits_rejoining(layout)) return refused(not_rejoined(layout).value().what, layout.root());
     if (is_server(layout))
         return refused("is the directory of a server; " + instead, layout.root());
     return {};
@@ -192,6 +197,12 @@ bool is_installed(const machine::Layout& layout) {
     std::error_code none;
     return installed_dir() == layout.root() ||
            std::filesystem::equivalent(installed_dir_link, layout.root(), none);
+}
+
+bool awaits_rejoining(const machine::Layout& layout) {
+    std::error_code unreadable;
+    return is_installed(layout) && !std::filesystem::exists(layout.setup(), unreadable) &&
+           !unreadable && !servers::is_marked_as_removed(layout);
 }
 
 Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path) {

@@ -44,6 +44,8 @@ Result<void> must_not_be_adopted(const machine::Layout& layout);
 
 // It is the directory of quorate.service on this machine.
 bool is_installed(const machine::Layout& layout);
+// It is, and it is empty, as on a new disk. The service then joins its cluster again.
+bool awaits_rejoining(const machine::Layout& layout);
 // Refused: the sandbox of that service keeps it from writing at this absolute path.
 Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path);
 

@@ -11,6 +11,14 @@
 
 namespace quorate::servers {
 
+// The --config-dir of a server that systemd runs.
+inline constexpr const char* service_config_dir = "/etc/quorate";
+
+// For messages of a machine that remembers a cluster, and so founds no other.
+inline constexpr const char* all_disks_lost_step =
+    "If all servers have lost their data, run quorate server uninstall --alone on each, and then "
+    "quorate server install --cluster-init --from STORE on one";
+
 struct DirectorySurvey {
     consensus::DirectoryContent content = consensus::DirectoryContent::nothing;
     std::string stranger = {};  // for `other`: an entry that does not belong there

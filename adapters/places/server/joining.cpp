@@ -323,18 +323,28 @@ class FirstStart {
             "--cluster-init");
     }
 
+    // Without systemd there is no service to uninstall, and only the memory must go.
+    std::string step_to_backup() const {
+        if (options_.config_dir == service_config_dir) return all_disks_lost_step;
+        return "If all servers have lost their data, empty " + options_.config_dir +
+               " on each, and then run quorate server --cluster-init --from STORE on one";
+    }
+
     Result<StartOutcome> why_waiting(const std::vector<Knock>& knocks) const {
         const std::string step = "; start it, open its port, or name another server with --server";
         for (const Knock& knock : knocks)
             if (!knock.answer)
-                return unavailable("does not answer (" + knock.answer.error().what + ")" + step,
+                return unavailable("does not answer (" + knock.answer.error().what + ")" + step +
+                                       (facts_.was_a_server ? ". " + step_to_backup() : ""),
                                    knock.named);
         if (knocks.empty())
             return unavailable(
-                "is empty, and this machine was the only server of its cluster; mount its disk, or "
-                "run quorate server uninstall --end-cluster, found a new cluster and restore a "
-                "backup",
+                "is empty, and this machine was the only server of its cluster; mount its disk. " +
+                    step_to_backup(),
                 layout_.root());
+        if (facts_.was_a_server)
+            return unavailable("has no cluster either; mount its disk. " + step_to_backup(),
+                               knocks.front().named);
         return unavailable(
             "has no cluster yet; the first machine that --server names founds it, "
             "with --cluster-init",

@@ -101,6 +101,11 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
         return refused("the installed server has its data in " + service_dir() +
                            "; leave the option out, or run quorate server uninstall first",
                        "--dir " + layout.root().string());
+    // It would wait for the remembered servers, and could not take the ports from its own service.
+    if (awaits_rejoining(layout) && arguments.founds && arguments.options.doors.empty())
+        return refused(std::string("this machine remembers a cluster, and joins it by itself. ") +
+                           servers::all_disks_lost_step,
+                       "--cluster-init");
     if (!is_server(layout) || !arguments.options.etcd.empty()) {
         const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(arguments.options.etcd));
         QUORATE_TRY(check_service_can_use(etcd.path));
@@ -109,7 +114,19 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
     return check_service_can_use(layout.root());
 }
 
-Result<void> start_service(const machine::Layout& layout) {
+std::optional<servers::ServerOptions> options_in(const machine::Layout& layout) {
+    const auto server = servers::read_local_server(layout);
+    return server ? std::optional(server->options) : std::nullopt;
+}
+
+bool runs_this_program(pid_t pid) {
+    std::error_code gone;
+    return std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/exe", installed_program(),
+                                       gone);
+}
+
+// A reload restarts the agent, so a command that is only repeated causes none.
+Result<void> start_service(const machine::Layout& layout, bool has_new_options) {
     if (::getpwnam(service_user) == nullptr)
         QUORATE_TRY(
             run_tool({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir",
@@ -121,8 +138,8 @@ Result<void> start_service(const machine::Layout& layout) {
     QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
     // A server that waits for the others is still starting for systemd, which would reload it only
     // after that.
-    if (const auto pid = running_up(layout); pid && *pid > 1 && ::kill(*pid, SIGHUP) == 0)
-        return {};
+    if (const auto pid = running_up(layout); pid && *pid > 1)
+        if ((!has_new_options && runs_this_program(*pid)) || ::kill(*pid, SIGHUP) == 0) return {};
     return run_tool({"systemctl", "--no-block", "start", "quorate"});
 }
 
@@ -187,9 +204,11 @@ Exit install_server(ServerArguments arguments) {
     if (auto possible = check_installation(arguments, layout); !possible)
         return fail(Exit::usage, possible.error());
     arguments.options.config_dir = service_config_dir;
+    const auto options_before = options_in(layout);
     const auto outcome = start_server(arguments);
     if (!outcome) return outcome.error();
-    if (auto started = start_service(layout); !started) return fail(Exit::failed, started.error());
+    if (auto started = start_service(layout, options_in(layout) != options_before); !started)
+        return fail(Exit::failed, started.error());
     if (const Exit exit =
             await_vote(layout, *duration_of("--timeout", arguments.timeout), "quorate");
         exit != Exit::ok)

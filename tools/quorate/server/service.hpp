@@ -9,10 +9,11 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/places/server/directory.hpp"
 
 namespace quorate::cli {
 
-inline constexpr const char* service_config_dir = "/etc/quorate";
+using servers::service_config_dir;
 
 struct ServiceUser {
     uid_t user = 0;
