@@ -223,6 +223,7 @@ void Account::update_view() {
         planned_stop_until_ = state_.now + planned_start_max;
     else if (state_.process.phase == ProcessPhase::serving && serves(facts, replica_))
         planned_stop_until_ = {};
+    view_.desired = facts.desired;
     view_.exited = state_.exiting;
     view_.stopping = facts.stop_requested || state_.now < planned_stop_until_ ||
                      (facts.desired && facts.desired->replicas == 0);

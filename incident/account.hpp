@@ -16,6 +16,7 @@ namespace quorate::incident {
 struct View {
     std::map<Ordinal, Health> members;
     std::vector<Ordinal> voters;  // empty: not known
+    std::optional<Desired> desired;
     std::optional<Leader> leader;
     std::string phase;
     bool forming = false;

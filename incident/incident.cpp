@@ -93,8 +93,18 @@ Track<Quorum> with_whole_stops(const Track<Quorum>& track) {
     return joined;
 }
 
+// The journal of such a replica may be gone with its pod, so the others must show it.
+bool is_scaled_away(Ordinal replica, Instant at, const std::vector<Account>& accounts,
+                    Instant end) {
+    return std::ranges::any_of(accounts, [&](const Account& account) {
+        const View* view = view_at(account, at, end);
+        return view != nullptr && !view->exited && view->desired &&
+               !view->desired->includes(replica);
+    });
+}
+
 // A hung etcd, a dead node and a partition are no event in the journal of the replica itself.
-void add_dropouts(const Lane& lane, std::vector<Entry>& entries) {
+void add_dropouts(const Lane& lane, const std::vector<Account>& accounts, Incident& incident) {
     for (std::size_t i = 1; i < lane.health.size(); ++i) {
         const auto& [from, to, health] = lane.health[i];
         if (lane.health[i - 1].value != Health::serving) continue;
@@ -106,13 +116,14 @@ void add_dropouts(const Lane& lane, std::vector<Entry>& entries) {
                            : health == Health::silent && lasts      ? " stopped answering"
                            : health == Health::not_serving && lasts ? " stopped serving"
                                                                     : nullptr;
-        if (what == nullptr) continue;
-        entries.push_back({from,
-                           lane.replica,
-                           Kind::fault,
-                           named(lane.replica) + what,
-                           {},
-                           "no agent saw the replica serving for the next " + lasting(to - from)});
+        if (what == nullptr || is_scaled_away(lane.replica, from, accounts, incident.to)) continue;
+        incident.entries.push_back(
+            {from,
+             lane.replica,
+             Kind::fault,
+             named(lane.replica) + what,
+             {},
+             "no agent saw the replica serving for the next " + lasting(to - from)});
     }
 }
 
@@ -199,7 +210,7 @@ Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> mo
     mark_founding(incident.quorum);
     incident.quorum = with_whole_stops(incident.quorum);
     for (const Lane& lane : incident.lanes)
-        add_dropouts(lane, incident.entries);
+        add_dropouts(lane, accounts, incident);
     std::ranges::stable_sort(incident.entries, {}, &Entry::at);
     return incident;
 }

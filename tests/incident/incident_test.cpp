@@ -147,6 +147,15 @@ TEST_F(Summary, AScaleDownIsNoFaultEvenIfTheRemovedMemberPanics) {
     EXPECT_SAYS("replica 2 was not part of the cluster.");
 }
 
+TEST_F(Summary, AScaleDownIsNoFaultAlsoWithoutTheJournalOfThatReplica) {
+    begin(2);
+    for (const std::uint32_t agent : {0U, 1U}) {
+        see(agent, 2, DesiredSeen{Desired{2}});
+        probe(agent, 3, "ss-");
+    }
+    EXPECT_SAYS("no fault.");
+}
+
 TEST_F(Summary, AnAgentThatIsCutOffDoesNotKnowThatQuorumIsLost) {
     begin(1);
     probe(0, 10, "a--");
