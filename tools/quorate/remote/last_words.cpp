@@ -36,7 +36,7 @@ std::string line_start() { return terminal_at(STDERR_FILENO) ? "\r\x1b[K" : ""; 
 }  // namespace
 
 LastWords::LastWords(const std::string& line) : text_(line_start() + "quorate: " + line + "\n") {
-    last_words = &text_;
+    if (last_words.exchange(&text_) != nullptr) return;  // the handlers are in place
     struct sigaction action {};
     action.sa_handler = print_last_words;
     for (std::size_t i = 0; i < ending_signals.size(); ++i)
@@ -47,6 +47,7 @@ LastWords::LastWords(const std::string& line) : text_(line_start() + "quorate: "
 }
 
 LastWords::~LastWords() {
+    if (last_words != &text_) return;
     restore_former_actions();
     last_words = nullptr;
 }

@@ -6,7 +6,7 @@
 namespace quorate::cli {
 
 // While this object lives, SIGINT, SIGTERM and SIGHUP print the line and then do what they did
-// before. At most one may live at a time.
+// before. A newer one replaces an older one for good.
 class LastWords {
   public:
     explicit LastWords(const std::string& line);

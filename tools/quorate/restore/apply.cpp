@@ -77,7 +77,6 @@ bool is_fault_of_volume(const Failure& failure) {
 // Returns the first replica that could take it.
 Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandidate> candidates,
                                OperationId id, const RestorePlan& plan) {
-    const LastWords words(not_requested_yet);
     std::erase_if(candidates, [&](const SeedCandidate& one) {
         return !restores.can_upload_to(one.place.seed);
     });
@@ -124,6 +123,7 @@ std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Sp
 
 Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
                    Span timeout) {
+    const LastWords words(not_requested_yet);
     const auto candidates = await_seed_candidates(target, restores);
     if (!candidates) return target.print_failure(candidates.error());
     RestorePlan plan = planned;

@@ -43,6 +43,8 @@ class RestoreCommand {
         arguments.source.moment = *moment;
         if (auto valid = check_partial_restore_options(arguments.partial); !valid)
             return fail(Exit::usage, valid.error());
+        std::optional<LastWords> words;
+        if (action != &RestoreCommand::plan) words.emplace(not_requested_yet);
         const auto target = find_remote(arguments, Needs::files);
         if (!target) return target.error();
         const auto restores = target->restores("restore");
@@ -70,7 +72,8 @@ class RestoreCommand {
         RestorePlan& plan = planned->plan;
         if (plan.token != arguments_.token)
             return fail(Exit::refused,
-                        "the token does not match the latest plan; run quorate restore plan");
+                        "the token does not match the latest plan, and only that is kept; run "
+                        "quorate restore plan again");
         if (planned->partial.selection) return apply_keys(planned->partial, plan.source);
         if (const auto exit = watch_or_refuse(target_, plan.token, timeout_)) return *exit;
         const auto record = restores_.record();
@@ -92,9 +95,7 @@ class RestoreCommand {
         const auto source = restores_.reach(arguments_.source);
         if (!source) return target_.print_failure(source.error());
         if (arguments_.partial.selection) return apply_keys(arguments_.partial, *source);
-        std::optional<LastWords> words(std::in_place, not_requested_yet);
         auto preview = preview_whole(*source, nullptr);
-        words.reset();
         if (!preview) return preview.error();
         RestorePlan& plan = preview->plan;
         // Only the token shows whether the plan had found a quorum.
@@ -176,6 +177,7 @@ class RestoreCommand {
     }
 
     Exit apply_keys(const PartialRestoreArguments& partial, const Source& source) {
+        const LastWords words("interrupted; some keys may be restored, so run the command again");
         const auto member = target_.member(MemberChoice::leader);
         if (!member) return target_.print_failure(member.error());
         if (auto made = make_scratch(); !made) return fail(Exit::failed, made.error());
