@@ -116,7 +116,13 @@ class Program {
             app_.parse(argc, argv);
             return exit_;
         } catch (const CLI::CallForHelp&) {
-            return print_help(asked_verb());
+            const CLI::App& verb = asked_verb();
+            const std::vector<std::string> left = verb.remaining();
+            if (left.empty() || left.front().starts_with('-') ||
+                syntax_of(verb, guide_).verbs.empty())
+                return print_help(verb);
+            return fail(Exit::usage, unknown_verb(verb, left.front()) + "; see " +
+                                         command(path_of(verb)) + " --help");
         } catch (const CLI::Success& version) {
             return print(std::string(version.what()) + "\n");
         } catch (const CLI::ParseError& error) {

@@ -84,7 +84,8 @@ Guide guide_to_quorate() {
 Guide guide_to_plugin() {
     return {
         .purpose = "Shows and changes an etcd that Quorate runs in Kubernetes. Helm installs it, and "
-                   "changes its size and its settings.",
+                   "changes its size and its settings. To move in from kine or another etcd, see "
+                   "docs/kubernetes/migrate.md.",
         .groups = {
             {"See what is going on",     {"status", "wait", "members", "explain", "report", "log", "check", "usage"}},
             {"Bring your data",          {"adopt"}},
@@ -111,6 +112,7 @@ Guide guide_to_plugin() {
             {"scale", "set the Helm value controlPlane.statefulSet.highAvailability.replicas"},
             {"set", "set the Helm values under quorate.settings"},
             {"backup", "set the Helm values under quorate.backup, or run kubectl quorate snapshot"},
+            {"migrate", "a pod does that when it starts; see docs/kubernetes/migrate.md"},
             {"completion", "kubectl's own completion covers this plugin; see docs/reference/commands.md"},
             {"up", "run helm install"}, {"install", "run helm install"}},
         .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},

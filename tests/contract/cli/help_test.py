@@ -60,7 +60,7 @@ class Help(WithPrograms):
         for words, meant in ((["stauts"], "quorate status"), (["stop"], "quorate down"), (["cert"], "quorate certificates"),
                              (["restore", "pln"], "quorate restore plan"), (["help", "sclae"], "quorate scale"),
                              (["restore", "apply", "--tokn=1"], "--token"), (["banana"], None), (["rely"], None),
-                             (["status", "--banana"], None)):
+                             (["status", "--banana"], None), (["sclae", "--help"], "quorate scale")):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
