@@ -72,7 +72,7 @@ ARROWS = {
     "adapters/places/machine": PLACE + ["adapters/api", "adapters/backup", "adapters/etcd", "adapters/object_store",
                                         "adapters/revisions", "adapters/revisions/import"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
-                                    "adapters/revisions/import"],
+                                    "adapters/log", "adapters/revisions/import"],
     "adapters/places/server": PLACE + ["adapters/api", "adapters/etcd", "adapters/journal", "adapters/peer",
                                        "adapters/places/machine", "adapters/servers", "core/consensus"],
     "replay": SIM,

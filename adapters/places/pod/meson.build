@@ -2,5 +2,5 @@ adapters_pod_place = static_library('adapters_pod_place',
   'adoption.cpp', 'backup.cpp', 'beginning.cpp', 'certificates.cpp', 'control_plane.cpp', 'first_process.cpp',
   'generation.cpp', 'identity.cpp', 'migration.cpp', 'pod_place.cpp',
   include_directories: root,
-  link_with: [adapters_agent, adapters_kube, adapters_migration, adapters_vcluster],
+  link_with: [adapters_agent, adapters_kube, adapters_log, adapters_migration, adapters_vcluster],
   dependencies: [json, threads], override_options: light + together)

@@ -12,6 +12,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/disk/examine.hpp"
+#include "adapters/log/log.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/run.hpp"
@@ -225,6 +226,11 @@ class WithMigrated final : public Conditions {
     std::optional<std::string> line_;
 };
 
+// The agent has not opened its log yet, or has it on another thread.
+void log_progress(const std::string& line) {
+    if (const auto log = log::Log::to_stderr()) (*log)->line(log::Level::info, line);
+}
+
 }  // namespace
 
 PodMigration::PodMigration(std::optional<DeployedEtcd> deployed, std::shared_ptr<RecordStore> store,
@@ -258,7 +264,7 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
     state.source.give_up = deployed_ ? deployed_->give_up : Consent{};
     QUORATE_TRY(files.write_state(state));
     QUORATE_TRY(remove_tree(seed_.volume.root / completed_note));
-    warn_("migrating " + state.source.place + " to etcd");
+    log_progress("migrating " + state.source.place + " to etcd");
     if (!QUORATE_TRY(advance())) return {};
     agent.restore.begins_with = "migration: restore of a copy of " + state.source.place;
     agent.restore.beginning = seed_.volume.root / staged_copy;
@@ -328,7 +334,7 @@ Result<void> PodMigration::finish() {
     for (const char* name : kine_files)
         QUORATE_TRY(revisions::rename_migrated_kine(seed_.volume.root / name));
     QUORATE_TRY(remove_tree(seed_.volume.root / staged_copy));
-    warn_(line);
+    log_progress(line);
     notices_->report({Notice::Kind::normal, Notice::About::replica, "Migrated", line});
     return replace_file(seed_.volume.root / completed_note, line);
 }
