@@ -168,6 +168,8 @@ MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
                                                              : "no",
                       .etcd_version = or_dash(member.etcd_version),
                       .client_url = or_dash(member.client_url)};
+    // The agent's phase says that it runs its etcd, which may lack a quorum.
+    if (cells.phase == "serving" && cells.ready == "no") cells.phase = "running";
     if (member.member_id != MemberId{}) cells.member_id = hex(member.member_id);
     if (member.agent && member.agent->control_plane)
         cells.control_plane = control_plane_cell(*member.agent->control_plane);

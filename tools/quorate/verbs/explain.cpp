@@ -27,6 +27,7 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
                      const std::function<void(Accounts&)>& read) {
     const DecisionQuery& query = arguments.query;
     std::ranges::stable_sort(all, {}, [](const ReplicaDecision& one) { return one.decision.at; });
+    const bool has_earlier = all.size() >= query.count();
     if (all.size() > query.count())
         all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(query.count()));
     nlohmann::json json = nlohmann::json::array();
@@ -42,7 +43,8 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
     for (const auto& [replica, decision] : all)
         std::cout << render_whole(decision, replica, output_columns());
     if (are_main)
-        std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n";
+        std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n"
+                  << (has_earlier ? "For what happened before them, use report.\n" : "");
     std::cout << std::flush;
     return true;
 }
