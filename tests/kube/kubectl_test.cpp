@@ -151,9 +151,10 @@ TEST_F(Kubectl, APodThatIsMissingIsNamedAndTheOthersAnswer) {
     cluster().await_steady(3);
 }
 
+// The plan comes later than one call of kubectl may last.
 TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     install(
-        {.set = {"quorate.settings.quorum_lost_after=5s", "quorate.settings.survivors_wait=2s"}});
+        {.set = {"quorate.settings.quorum_lost_after=40s", "quorate.settings.survivors_wait=2s"}});
     cluster().await_steady(3);
     etcdctl(0, {"put", "kept", "by the survivor"});
     const Ran nothing_lost = quorate({"recover", "plan", "q"});
@@ -167,6 +168,7 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     Ran plan;
     cluster().await("a plan", [&] {
         plan = quorate({"recover", "plan", "q"});
+        EXPECT_FALSE(has(plan.err, "no agent answers")) << plan.err;
         return plan.status == 0 && has(plan.out, "volumes lost: 1, 2");
     });
     EXPECT_TRUE(has(plan.out, "kubectl quorate recover apply q")) << plan.out;

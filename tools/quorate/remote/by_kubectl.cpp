@@ -150,13 +150,15 @@ Result<std::string> KubectlRemote::cancel(Ordinal agent, OperationId operation) 
     return relay(agent, "--cancel", std::to_string(operation.value));
 }
 
+// The command in the pod must not wait, here and below: the call would time out first.
 Result<std::string> KubectlRemote::recovery_plan(Ordinal agent) const {
-    return cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "plan", "--output", "json"});
+    return cluster_.exec(cluster_.pod(agent),
+                         {"quorate", "recover", "plan", "--output", "json", "--timeout", "0s"});
 }
 
 Result<void> KubectlRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    QUORATE_TRY(
-        cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "apply", "--token", token}));
+    QUORATE_TRY(cluster_.exec(
+        cluster_.pod(agent), {"quorate", "recover", "apply", "--token", token, "--timeout", "0s"}));
     return {};
 }
 

@@ -46,7 +46,9 @@ std::vector<Reply<std::string>> await_plans(Remote& target, Span timeout) {
     Polling(target, timeout).until([&] {
         replies = ask_each<std::string>(target.replicas(),
                                         [&](Ordinal agent) { return target.recovery_plan(agent); });
-        if (any_answered(replies) || std::ranges::none_of(replies, is_too_early)) return true;
+        if (timeout == Span{} || any_answered(replies) ||
+            std::ranges::none_of(replies, is_too_early))
+            return true;
         const ClusterStatus status = target.status().value_or(ClusterStatus());
         if (std::ranges::any_of(status.members, agent::serves_clients)) return true;
         if (!std::exchange(has_said_so, true))
@@ -167,6 +169,8 @@ Exit plan(const RecoverArguments& arguments) {
 // once.
 Exit apply(const RecoverArguments& arguments) {
     if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
+    const auto timeout = duration_of("--timeout", arguments.timeout);
+    if (!timeout) return Exit::usage;
     const auto target = find_remote(arguments, Needs::agents);
     if (!target) return target.error();
     const auto replies = ask_each<void>(target->replicas(), [&](Ordinal agent) {
@@ -176,7 +180,7 @@ Exit apply(const RecoverArguments& arguments) {
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;
     // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.
-    Polling(*target, order_patience).until([&] {
+    Polling(*target, std::min(*timeout, order_patience)).until([&] {
         const auto status = target->status();
         return status && !(status->parked && status->parked->cause == ParkedBy::quorum);
     });
@@ -207,7 +211,8 @@ Verb add_recover(const Verb& program, NewLocator new_locator) {
     applied.add_option("--token", arguments->token, "token printed by plan").required();
     add_backup_options(applied, *arguments);
     applied
-        .add_option("--timeout", arguments->timeout, "how long to watch the restore of a salvage")
+        .add_option("--timeout", arguments->timeout,
+                    "how long to watch; the agents go on after that")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });
     return verb;
