@@ -93,13 +93,13 @@ Track<Quorum> with_whole_stops(const Track<Quorum>& track) {
     return joined;
 }
 
-// The journal of such a replica may be gone with its pod, so the others must show it.
-bool is_scaled_away(Ordinal replica, Instant at, const std::vector<Account>& accounts,
-                    Instant end) {
+// By a scale-down or a restore. The replica's own journal may be gone with its pod.
+bool is_meant_to_stop(Ordinal replica, Instant at, const std::vector<Account>& accounts,
+                      Instant end) {
     return std::ranges::any_of(accounts, [&](const Account& account) {
         const View* view = view_at(account, at, end);
-        return view != nullptr && !view->exited && view->desired &&
-               !view->desired->includes(replica);
+        return view != nullptr && !view->exited &&
+               (view->phase == "restoring" || (view->desired && !view->desired->includes(replica)));
     });
 }
 
@@ -110,13 +110,14 @@ void add_dropouts(const Lane& lane, const std::vector<Account>& accounts, Incide
         if (lane.health[i - 1].value != Health::serving) continue;
         const std::string& phase =
             std::ranges::upper_bound(lane.phase, from, {}, &Period<std::string>::to)->value;
-        if (phase == "stopping" || phase == "restoring") continue;
+        if (phase == "stopping") continue;
         const bool lasts = to - from > hiccup_max || i + 1 == lane.health.size();
         const char* what = health == Health::unreachable            ? " became unreachable"
                            : health == Health::silent && lasts      ? " stopped answering"
                            : health == Health::not_serving && lasts ? " stopped serving"
                                                                     : nullptr;
-        if (what == nullptr || is_scaled_away(lane.replica, from, accounts, incident.to)) continue;
+        if (what == nullptr || is_meant_to_stop(lane.replica, from, accounts, incident.to))
+            continue;
         incident.entries.push_back(
             {from,
              lane.replica,

@@ -90,6 +90,19 @@ TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
         "no fault. The journals show no loss of quorum; the cluster was stopped on request");
 }
 
+TEST_F(Summary, ARestoreIsNoFaultOfAReplicaWithoutAJournal) {
+    begin(2);
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    record.revision.value = 1;
+    record.operation = {OperationId{1}, {}, OperationStage::stopping, "", "", Restore{}};
+    for (const std::uint32_t agent : {0U, 1U}) {
+        see(agent, 2, RecordSeen{record, ""});
+        probe(agent, 3, "---");
+    }
+    EXPECT_SAYS("no fault.");
+}
+
 TEST_F(Summary, RollingRestartsThatItLeavesOutAreCounted) {
     begin(1);
     ClusterRecord record;
