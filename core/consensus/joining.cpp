@@ -54,10 +54,9 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
                                                            const Contacts& contacts,
                                                            Span unresponsive_after, Instant now) {
     if (const auto release = other_release(applicant, state))
-        return AdmissionRefusal{
-            "this machine has etcd " + to_text(applicant.etcd) + ", and the cluster runs " +
-            to_text(*release) + "; add --etcd " + std::to_string(release->major) + "." +
-            std::to_string(release->minor) + ", or name a binary of that release"};
+        return AdmissionRefusal{"this machine has etcd " + to_text(applicant.etcd) +
+                                ", and the cluster runs " + to_text(*release) + "; add --etcd " +
+                                minor_text(*release) + ", or name a binary of that release"};
     const auto namesake = server_named(state, applicant.name);
     if (!namesake || namesake->id == applicant.id)
         return AdmitServer{applicant.name, applicant.id, {}};

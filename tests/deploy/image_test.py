@@ -18,12 +18,12 @@ import unittest
 ROOT, QUORATE = map(pathlib.Path, sys.argv[1:3])
 
 
-def built_etcd():
+def built_etcd(line_of_releases="3"):
     """A release of etcd with all its tools that is at hand; the test builds none."""
     listed = subprocess.run([ROOT / "tools/etcd-versions", "--list"], capture_output=True, text=True, check=True)
     for line in reversed(listed.stdout.splitlines()):
         release, _, path = line.partition(" ")
-        if path != "not built" and (pathlib.Path(path).parent / "etcdutl").exists():
+        if release.startswith(line_of_releases) and path != "not built" and (pathlib.Path(path).parent / "etcdutl").exists():
             return release
     return None
 

@@ -206,6 +206,22 @@ class OtherWaysToInstall(WithMachines):
         self.a.must(line)
         self.assert_key_is_kept()
 
+    def test_the_unit_of_the_manual_starts_a_migrated_cluster_at_boot(self):
+        there = " --dir /var/lib/quorate"
+        etcdctl = f"quorate wait --timeout 5m{there}; . /var/lib/quorate/client.env; etcdctl "
+        self.a.must(f"quorate up --replicas 1 --detach{there}; {etcdctl} put greeting hello")
+        unit = "\n".join(commands_in("docs/migration.md", "## Start at boot"))
+        self.a.must(f"echo {shlex.quote(unit)} >/etc/systemd/system/quorate-up.service; systemctl enable quorate-up")
+        for end in (self.a.shut_down, self.a.cut_power):
+            end()
+            self.a.boot()
+            until("the key", lambda: self.a.attempt(etcdctl + "get greeting").stdout.endswith("hello\n"))
+        self.assertEqual(len(json.loads(self.a.must("quorate status --output json" + there))["members"]), 1)
+
+    def test_the_invitation_names_an_etcd_that_is_not_the_default(self):
+        printed = self.a.must("quorate server install --cluster-init --etcd 3.5")
+        self.b.must(re.search(r"quorate server install .*", printed).group())
+
     def test_a_server_waits_for_its_disk_after_a_boot(self):
         mount = "mount --bind /srv/disk /srv/etcd"
         self.a.must(f"mkdir /srv/disk /srv/etcd; {mount}; quorate server install --cluster-init --dir /srv/etcd")
@@ -361,6 +377,11 @@ class InstalledServers(WithMachines):
         self.b.must("quorate server install --tls-san b.example")
         until("the end of the agent", lambda: self.b.attempt(f"test -e /proc/{agent}").returncode != 0)
 
+    def test_a_directory_that_the_service_cannot_create_is_refused_with_a_command(self):
+        add = "quorate client add till --to /srv/till"
+        self.a.must(re.search(r"sudo (install .*)", self.a.attempt(add).stderr).group(1))
+        self.a.must(add)
+
     def test_the_manual_gives_k3s_its_flags(self):
         printed = "".join(self.b.must(line) for line in commands_in("docs/servers/k3s.md", "**2. "))
         flags = dict(re.findall(r"--datastore-(\w+)=(\S+)", printed))
@@ -400,9 +421,9 @@ def make_network():
 def main():
     """Runs the cases of the program that was started, in namespaces of their own."""
     global PACKAGE
-    etcd = built_etcd()
-    if etcd is None or os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
-        print("needs root, tools/setup --systemd and tools/etcd-versions 3.6")
+    etcd, older_etcd = built_etcd(), built_etcd("3.5")
+    if None in (etcd, older_etcd) or os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
+        print("needs root, tools/setup --systemd and tools/etcd-versions ci")
         sys.exit(77)
     if os.getpid() != 1:
         os.execvp("unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
@@ -410,7 +431,7 @@ def main():
     os.umask(0o022)
     make_network()
     with tempfile.TemporaryDirectory() as release:
-        run(ROOT / "tools/release", "--build", BUILD, "--etcd", etcd, release)
+        run(ROOT / "tools/release", "--build", BUILD, "--etcd", etcd, "--etcd", older_etcd, release)
         (PACKAGE,) = pathlib.Path(release).glob("quorate_*.deb")
         unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[3:]])
 

@@ -1,6 +1,10 @@
 // MachineRemote::clients(): the files of each client are in a directory on this machine.
+#include <unistd.h>
+
+#include "adapters/base/files.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/status/merge.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/machine.hpp"
@@ -23,6 +27,13 @@ class ClientDirectories final : public Clients {
     Result<ClientAccess> add(pki::NamedClient client, const std::string& group) override {
         if (client.directory.empty()) client.directory = QUORATE_TRY(directory_of(client.name));
         QUORATE_TRY(check_service_can_write(layout_, client.directory));
+        if (const auto parent = client.directory.parent_path();
+            is_installed(layout_) && !present(client.directory) && present(parent) &&
+            ::access(parent.c_str(), W_OK) != 0)
+            return refused("the service cannot create it; first run sudo install -d -o quorate " +
+                               (group.empty() ? "" : "-g " + as_word(group) + " ") +
+                               as_word(client.directory),
+                           client.directory);
         ClientAccess access{client.directory, {}, {}};
         const ClusterStatus status = QUORATE_TRY(remote_.status());
         for (const MemberReport& member : status.members)

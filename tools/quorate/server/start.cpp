@@ -11,12 +11,15 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/beginning.hpp"
+#include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/handover.hpp"
 #include "tools/quorate/give_up.hpp"
@@ -200,6 +203,17 @@ Result<void> check_is_adopted(const machine::Layout& layout) {
     return refused("belongs to no adopted cluster; run quorate adopt undo --force", layout.root());
 }
 
+// What a machine with the same package needs to run the release of etcd that this server runs.
+std::string etcd_option_of(const machine::Layout& layout, const servers::LocalServer& server) {
+    const auto setup = machine::kept_setup(layout);
+    const auto own = process::find_etcd(setup ? setup->etcd.string() : server.options.etcd);
+    const std::vector<process::EtcdBinary> bundled = process::bundled_etcds();
+    for (std::size_t i = 1; own && i < bundled.size(); ++i)
+        if (minor_of(bundled[i].version) == minor_of(own->version))
+            return " --etcd " + minor_text(own->version);
+    return "";
+}
+
 }  // namespace
 
 void add_start_options(const Verb& verb, ServerArguments& arguments) {
@@ -321,7 +335,8 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
     }
     std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
-              << " --server " << door << " --token " << token.text << std::endl;
+              << " --server " << door << " --token " << token.text << etcd_option_of(layout, server)
+              << std::endl;
     return {};
 }
 
