@@ -145,7 +145,9 @@ class Program {
         // kubectl completes the verbs of its plugins itself.
         if (is_internal("completion", guide_) || guide_.groups.empty()) return;
         const Verb completion = program.add_verb("completion", "prints the completion for a shell");
-        completion.add_option("shell", shell_, "bash, zsh or fish")
+        completion
+            .add_option("shell", shell_,
+                        "bash, zsh or fish; in bash, load the output with source <(...)")
             .one_of({"bash", "zsh", "fish"})
             .required();
         completion.runs([this] { return print(completion_script(shell_, app_.get_name())); });

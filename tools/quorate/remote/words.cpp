@@ -124,6 +124,8 @@ Failure failure_in(const std::string& err, const std::string& where) {
             FailureKind::refused,
             whole.substr(user) + "; you need an RBAC role that allows this verb on this resource",
             where};
+    if (whole.find("in a completed pod") != std::string::npos)
+        return {FailureKind::unavailable, "the pod has stopped", where};
     if (whole.find("container not found") != std::string::npos)
         return {FailureKind::unavailable, "its container is starting, or has just ended", where};
     const std::string bare = without_prefix(without_prefix(whole, "error: "), "Error from server ");

@@ -218,7 +218,7 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     std::cout << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
               << namespace_flag(*target)
               << " --reuse-values --set-string quorate.etcd=" << minor_text(path.steps.front())
-              << "\nkeep that value in your values file, too"
+              << "\nCHART is the chart that you installed; keep that value in your values file, too"
               << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
               << std::endl;
     return Exit::ok;
