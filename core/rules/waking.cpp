@@ -36,12 +36,19 @@ bool own_content_is_doubted(const State& state) {
     return own != nullptr && peers_doubt(state, own->status.member_id);
 }
 
+// If the write of the turn fails, the probes alone decide the stop (Y08), so they must be fresh.
+bool may_stop_without_a_turn(const State& state) {
+    return state.facts.stop_is_deferred && (state.restart.phase == RestartPhase::waiting ||
+                                            state.restart.phase == RestartPhase::checking);
+}
+
 // Time in which this agent slept must not count as silence of the others, and the agent must notice
 // that it may have lost the lease. A sleep shows only when a timer is late, so a timer must be
 // near.
 bool must_notice_a_sleep(const State& state) {
     return state.lease.phase == LeasePhase::holding || silence_is_measured(state) ||
-           some_member_may_be_removed(state) || own_content_is_doubted(state);
+           some_member_may_be_removed(state) || own_content_is_doubted(state) ||
+           may_stop_without_a_turn(state);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "core/lifecycles/rollout.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/waking.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::operations {
@@ -518,6 +519,10 @@ TEST(Restart, OfAPodGoesByProbesWhenTheRecordCannotBeWritten) {
     state.restart.since = now - seconds(10);
     EXPECT_EQ("Y08 -> ending", moved(turn_restart(state)));
     EXPECT_EQ("none", moved(turn_restart(without(state, 1))));
+}
+TEST(Restart, ThatMayGoByProbesKeepsATimerNearToNoticeASleep) {
+    const State state = terminating(0);
+    EXPECT_EQ(now + state.facts.settings.policy.probe_period, next_wake(state));
 }
 TEST(Restart, ThatGoesByProbesWaitsForAReplicaThatHasJustTakenTheTurn) {
     State state = terminating(0);
