@@ -11,7 +11,8 @@ constexpr const char* with_files = ":0\n";
 constexpr const char* without_files = ":4\n";
 
 constexpr const char* bash_script = R"(_@_complete() {
-    local line
+    local line program=${1/#\~/$HOME}
+    type -P "$program" >/dev/null || program=@ # it is an alias
     COMPREPLY=()
     while IFS=$'\t' read -r line _; do
         case $line in
@@ -20,7 +21,7 @@ constexpr const char* bash_script = R"(_@_complete() {
             *=) COMPREPLY+=("$line"); compopt -o nospace 2>/dev/null ;;
             *) COMPREPLY+=("$line") ;;
         esac
-    done < <("${1/#\~/$HOME}" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+    done < <("$program" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
 }
 complete -F _@_complete @
 )";
@@ -36,6 +37,7 @@ _@() {
         _files
     fi
 }
+(($+functions[compdef])) || { autoload -Uz compinit && compinit; }
 if [[ $funcstack[1] == _@ ]]; then _@; else compdef _@ @; fi
 )";
 
@@ -45,7 +47,10 @@ constexpr const char* fish_script = R"(function __@_complete
     set -l lines ($words[1] __complete $words[2..-1] "$current" 2>/dev/null)
     string match --invert ':*' -- $lines
     if test "$lines[-1]" = :0
-        __fish_complete_path "$current"
+        set -l option (string match --regex -- '^--[^=]*=' "$current")
+        for path in (__fish_complete_path (string replace --regex -- '^--[^=]*=' '' "$current"))
+            echo "$option$path"
+        end
     end
 end
 complete --command @ --no-files --arguments '(__@_complete)'

@@ -88,7 +88,8 @@ class Completion(WithPrograms):
     CASES = {"quorate resto": "restore", "quorate restore plan --before": "--before-delete",
              "quorate status -o j": "json", "quorate help certificates ro": "rotate",
              "quorate status --dir my": "my-cluster", "quorate wait --for qu": "quorum-lost",
-             "quorate status --output=j": "--output=json", "quorate set quot": "quota="}
+             "quorate status --output=j": "--output=json", "quorate set quot": "quota=",
+             "quorate status --dir=my": "--dir=my-cluster"}
 
     def setUp(self):
         super().setUp()
@@ -119,6 +120,14 @@ class Completion(WithPrograms):
 
     def test_in_bash(self):
         self.assert_all_are_completed(self.typed_into(["bash", "--norc"], "source <(quorate completion bash)"))
+
+    def test_in_bash_through_an_alias(self):
+        self.CASES = {"q resto": "restore"}
+        self.assert_all_are_completed(self.typed_into(
+            ["bash", "--norc"], "source <(quorate completion bash); alias q=quorate; complete -F _quorate_complete q"))
+
+    def test_in_zsh_whose_completion_is_not_loaded_yet(self):
+        self.printed("zsh", "-fec", "source <(quorate completion zsh)")
 
     def test_in_zsh(self):
         self.assert_all_are_completed(self.typed_into(
