@@ -195,6 +195,20 @@ bool Contents::must_know(std::uint8_t finder, std::uint8_t o, Suspect& suspect) 
            world_.kernel.now < suspect.in_touch_at + kept;
 }
 
+namespace {
+
+// An agent dates a peer's comparison by its age. While its clock stands still, that places it
+// before the agent's own last one, and nothing shows that it was later.
+bool seems_outdated(const Agent& agent, Ordinal finder, Instant found_at) {
+    if (!agent.alive() || !agent.clock_stood_after(found_at)) return false;
+    const Facts& facts = agent.state().facts;
+    const PeerFact* peer = facts.peers.find(finder);
+    return peer != nullptr && peer->report.content && !peer->report.content->doubted.empty() &&
+           peer->content_compared_at < facts.judged.at;
+}
+
+}  // namespace
+
 // When the members have changed, it is open again whether this one differs. An agent that compares
 // anew may drop the finding for as long as the comparison takes.
 void Contents::check_suspect(std::uint8_t finder, std::uint8_t o) {
@@ -205,6 +219,7 @@ void Contents::check_suspect(std::uint8_t finder, std::uint8_t o) {
     const bool own = finder == o;
     if (own && (!agent.alive() || suspect->life != agent.life())) return suspect.reset();
     if (was_dropped(world_.agents[finder]->state(), *suspect)) return suspect.reset();
+    if (!own && seems_outdated(agent, Ordinal{finder}, suspect->found_at)) return suspect.reset();
     const bool so = leader && data != nullptr && data->id == suspect->id &&
                     suspect->list == list_of(*leader) && truly_differs(o) &&
                     must_know(finder, o, *suspect);
