@@ -173,8 +173,7 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
         changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
     if (later == changes.end())
         return FoundState{*state, "its newest change is from " + utc_text(complete_at) +
-                                      "; that is the state at the time you asked for, unless the "
-                                      "backup has missed later writes"};
+                                      "; if clients wrote after that, those writes are missing"};
     // Changes carry no time of their own, only that of the piece.
     if (later->at <= time + saving_delay)
         return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +
