@@ -32,7 +32,9 @@ TEST(KubectlWords, WhatCannotBeDoneIsNoMissingRight) {
                          "Succeeded\n",
                          "db-2")
                   .what,
-              "cannot exec into a container in a completed pod; current phase is Succeeded");
+              "the pod has stopped");
+    EXPECT_EQ(failure_in("error: cannot attach to the container\n", "db-2").what,
+              "cannot attach to the container");
 }
 
 TEST(KubectlWords, EtcdctlsErrorIsPrintedWithoutItsLog) {
