@@ -85,6 +85,10 @@ bool Oracles::holds_a_term_led_twice(std::uint8_t o) const {
 // agents, or peers that remember its log, can show that it is old. This is judged when it starts.
 void Oracles::record_changed() {
     record_was_changed_ = true;
+    record_changed_at_ = world_.kernel.now;
+    for (std::uint8_t o = 0; o < Network::size; ++o)
+        if (const auto& newest = world_.volumes[o].journal.newest)
+            unreached_revision_[o] = newest->revision;
     operations_.record_changed();
     restored_unaware_ = restored_;
     for (std::uint8_t o = 0; o < Network::size; ++o)
@@ -221,6 +225,13 @@ void Oracles::recorded(const ClusterRecord& record) {
     identities_.recorded(record);
     operations_.recorded(record);
     note_end_of_rebuild(record);
+    const Policy& policy = world_.config.policy;
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
+        if (!unreached_revision_[o] || record.revision < *unreached_revision_[o]) continue;
+        unreached_revision_[o].reset();
+        const Instant since = std::max(record_changed_at_, world_.agents[o]->runs_since());
+        was_overtaken_[o] = world_.kernel.now < since + policy.peers_wait + policy.retry_period;
+    }
     for (std::uint8_t o = 0; o < Network::size; ++o)
         if (started_unaware_[o] && record_reveals_loss(o)) losing(o);
     if (!record.operation || record.operation->stage != OperationStage::done) return;
@@ -354,12 +365,22 @@ bool Oracles::quorum_lacks_a_commit() const {
     return lacking >= quorum(last_voters_.size()) && std::ranges::any_of(last_voters_, went_back);
 }
 
+// Other agents wrote to an old record until its revision passed that of this volume's copy. To the
+// agent that looks like a stale cache that catches up. The record lacks this volume's member.
+bool Oracles::old_record_has_prevailed(std::uint8_t o) const {
+    const auto& record = world_.store.record;
+    const auto& data = world_.volumes[o].data;
+    if (!was_overtaken_[o] || !record || !data) return false;
+    const ReplicaEntry* entry = record->replicas.find(Ordinal{o});
+    return entry == nullptr || entry->member_id != data->id;
+}
+
 bool Oracles::recoverable() const {
     if (!last_voters_.empty() && (!content_decidable() || quorum_lacks_a_commit())) return false;
     // A volume that went back unnoticed may be found out at a later start, by an agent that is
     // back.
     const auto is_lost = [&](std::uint8_t o) {
-        return lost_[o] || (started_unaware_[o] &&
+        return lost_[o] || ((started_unaware_[o] || old_record_has_prevailed(o)) &&
                             world_.agents[o]->state().replica.phase == ReplicaPhase::parked);
     };
     std::size_t honest = 0;

@@ -91,6 +91,7 @@ class Oracles : private PartOfWorld {
     Instant leads_since(std::uint8_t o) const { return leads_since_[o]; }
     // The last cluster could go on by itself with what is left (L1); if not, it must park (L7).
     bool recoverable() const;
+    bool old_record_has_prevailed(std::uint8_t o) const;  // over the copy on this volume
     // When a rebuild ended although its order had been taken back while it ran; zero: never.
     Instant rebuilt_in_vain_at() const { return rebuilt_in_vain_at_; }
     // When the epoch of a restore was last recorded; zero: never.
@@ -192,6 +193,10 @@ class Oracles : private PartOfWorld {
     std::vector<ClusterId> clusters_;            // all that were ever founded
     std::map<ClusterId, ClusterId> founded_as_;  // by rebuilt cluster: the one that it continues
     bool record_was_changed_ = false;            // by a fault
+    Instant record_changed_at_;
+    // The newest revision on each volume at that instant, until the store has reached it again.
+    std::array<std::optional<RecordRevision>, Network::size> unreached_revision_{};
+    std::array<bool, Network::size> was_overtaken_{};  // before its agent could put it back
     bool no_agent_knew_ = false;  // no agent in reach knew a cluster when founders were last named
     std::vector<bool> owed_;      // by write: acknowledged, and no loss excuses it
     ClusterId restored_;          // the cluster that a person restored last

@@ -282,6 +282,10 @@ Conclusion conclude(World& world, Operator person) {
     // On servers, the agent that can reveal a rollback may have been away until the faults ended.
     if (!world.has_host() && world.oracles.went_back_unaware())
         recoverable = recoverable && world.oracles.recoverable();
+    // An old record may also prevail only after the faults have ended.
+    for (std::uint8_t o = 0; o < World::size; ++o)
+        if (world.oracles.old_record_has_prevailed(o))
+            recoverable = recoverable && world.oracles.recoverable();
     const auto after = [&] { return world.kernel.now - quiet; };
     if (settled) return {Ending::converged, "", after()};
     // Until all members are adopted, their owner repairs them.
