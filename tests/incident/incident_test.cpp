@@ -69,6 +69,14 @@ class Summary : public testing::Test {
     std::vector<Account> accounts;
 };
 
+ClusterRecord stopping_for_a_restore() {
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    record.revision.value = 1;
+    record.operation = {OperationId{1}, {}, OperationStage::stopping, "", "", Restore{}};
+    return record;
+}
+
 TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
     begin(3);
     ClusterRecord record;
@@ -92,10 +100,7 @@ TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
 
 TEST_F(Summary, ARestoreIsNoFaultOfAReplicaWithoutAJournal) {
     begin(2);
-    ClusterRecord record;
-    record.stage = RecordStage::formed;
-    record.revision.value = 1;
-    record.operation = {OperationId{1}, {}, OperationStage::stopping, "", "", Restore{}};
+    const ClusterRecord record = stopping_for_a_restore();
     for (const std::uint32_t agent : {0U, 1U}) {
         see(agent, 2, RecordSeen{record, ""});
         probe(agent, 3, "---");
@@ -234,10 +239,7 @@ TEST_F(Summary, TheStartAfterAStopOnRequestIsNoOutageForAMinute) {
 
 TEST_F(Summary, TheOutageOfARestoreBeginsWhenEtcdIsAskedToStop) {
     begin(3);
-    ClusterRecord record;
-    record.stage = RecordStage::formed;
-    record.revision.value = 1;
-    record.operation = {OperationId{1}, {}, OperationStage::stopping, "", "", Restore{}};
+    const ClusterRecord record = stopping_for_a_restore();
     const auto draining = static_cast<std::uint8_t>(ProcessPhase::draining);
     Decision stops;
     stops.hits = {{RuleId::P07, Machine::process, Verdict::taken, 0, draining, {}, {}}};

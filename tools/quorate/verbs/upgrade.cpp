@@ -215,12 +215,13 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
                   << minor_text(path.steps[i]) << "\n";
-    std::cout << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
-              << namespace_flag(*target)
-              << " --reuse-values --set-string quorate.etcd=" << minor_text(path.steps.front())
-              << "\nCHART is the chart that you installed; keep that value in your values file, too"
-              << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
-              << std::endl;
+    std::cout
+        << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
+        << namespace_flag(*target)
+        << " --reuse-values --set-string quorate.etcd=" << minor_text(path.steps.front())
+        << "\nCHART is the chart that you installed; keep quorate.etcd in your values file, too"
+        << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
+        << std::endl;
     return Exit::ok;
 }
 
