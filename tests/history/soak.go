@@ -4,6 +4,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand"
@@ -31,6 +32,10 @@ const (
 	soakCalm = 30 * time.Second
 	// Data that was set aside fills such a volume within an hour, and must then make room.
 	soakVolumeSize = "size=1g"
+	// A log has three files of this size (adapters/process/log_file.hpp, adapters/log/log.cpp).
+	etcdLogMiB, agentLogMiB = 16, 8
+	// Each of these files begins this many bytes below its size.
+	roomInLog = 64 << 10
 )
 
 // These limits are small, so that a soak can reach them.
@@ -100,7 +105,26 @@ func soakStep(random *rand.Rand) Step {
 		oneOf("cut-db", "cut-wal", "wipe-etcd")+victim, oneOf("cut-db", "cut-wal")+victim))
 }
 
+// fillLogs makes the logs of each replica nearly as large as they get. Empty ones would take more
+// than a day to reach their limits, so a soak would not notice a log that is never rotated.
+func (c *Cluster) fillLogs(replicas int) {
+	line := []byte(strings.Repeat(".", 127) + "\n")
+	for ordinal := range replicas {
+		for name, mebibytes := range map[string]int{
+			"etcd.log": etcdLogMiB, "etcd.log.1": etcdLogMiB, "etcd.log.2": etcdLogMiB,
+			"agent.log": agentLogMiB, "agent.1.log": agentLogMiB, "agent.2.log": agentLogMiB} {
+			content := bytes.Repeat(line, (mebibytes<<20-roomInLog)/len(line))
+			must(0, os.WriteFile(filepath.Join(c.volume(ordinal), "log", name), content, 0o600))
+		}
+	}
+}
+
 func (r *Round) soak(random *rand.Rand) {
+	r.cluster.fillLogs(r.size)
+	// An agent reads the size of a log only when it opens it.
+	if !r.playStep(parseStep("kill-agents"), random) {
+		return
+	}
 	writing, stopWriting := context.WithCancel(context.Background())
 	var writers Writers
 	writers.start(writing, r.client)

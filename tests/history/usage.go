@@ -22,7 +22,7 @@ type Resource struct {
 	name string
 	// The peak of the last third may pass the earlier peak by a tenth, and by this much more.
 	slack float64
-	// Not 0: it is meant to grow up to this limit, which a soak need not reach.
+	// Not 0: it is meant to grow up to this limit.
 	limit float64
 }
 
@@ -35,7 +35,8 @@ var resources = []Resource{
 	// up to 8 MiB ahead, beyond journal_bytes_max.
 	{name: "open table files", limit: 32}, {name: "journal MiB", limit: 1 + 8},
 	{name: "set-aside MiB", slack: 1},
-	{name: "etcd.log MiB", limit: 48}, {name: "other logs MiB", limit: 48},
+	{name: "etcd.log MiB", limit: 3 * etcdLogMiB}, {name: "agent.log MiB", limit: 3 * agentLogMiB},
+	{name: "other logs MiB", slack: 1},
 	{name: "spool MiB", slack: 1}, {name: "cluster folder MiB", slack: 1},
 }
 
@@ -84,7 +85,9 @@ func (c *Cluster) usage() Usage {
 		usage.note("journal MiB", of("journal*"))
 		usage.note("set-aside MiB", of("set-aside"))
 		usage.note("etcd.log MiB", of("log/etcd*"))
-		usage.note("other logs MiB", of("log")-of("log/etcd*")+mebibytes(c.dir, "up.log*"))
+		usage.note("agent.log MiB", of("log/agent*.log"))
+		usage.note("other logs MiB",
+			of("log")-of("log/etcd*")-of("log/agent*.log")+mebibytes(c.dir, "up.log*"))
 	}
 	usage.note("spool MiB", mebibytes(c.dir, "spool"))
 	usage.note("cluster folder MiB", mebibytes(c.dir, "cluster"))
