@@ -96,6 +96,18 @@ def journals():
         seed("journal_record", f"{path.parent.name}-{path.stem}", records)
 
 
+def fixtures():
+    """Records and backups of releases have fields that a fuzzer would take long to guess."""
+    for path in ROOT.glob("tests/golden/records/*/record.json"):
+        signed = path.read_text()
+        plain = {name: value for name, value in json.loads(signed).items() if name != "mac"}
+        seed("signed_record", path.parent.name, signed)
+        seed("cluster_record", path.parent.name, json.dumps(plain))
+        seed("kubernetes_object", path.parent.name, json.dumps({"data": {"record.json": signed}}))
+    for path in ROOT.glob("tests/golden/backups/*/*.json"):
+        seed("backup", path.parent.name, path.read_bytes())
+
+
 def archives():
     """Each format around a file that begins like a database, as far as archives are read."""
     database = database_of_nested_buckets()[:512]
@@ -121,6 +133,7 @@ def main():
     archives()
     seed("database", "buckets-in-buckets", database_of_nested_buckets())
     journals()
+    fixtures()
     for path in [*ROOT.glob("deploy/chart/values.yaml"), *ROOT.glob("tests/deploy/values/*.yaml")]:
         seed("config", path.name, path.read_bytes())
     record = {"revision": "7", "lineage": "0b2e7a7e-0000-4000-8000-000000000001", "epoch": "1",
