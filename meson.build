@@ -5,9 +5,16 @@ project('quorate', 'cpp',
   default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=debugoptimized', 'werror=true'])
 
 compiler = meson.get_compiler('cpp')
+gcc = compiler.get_id() == 'gcc'
 add_project_arguments(compiler.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast',
   '-g1'), language: 'cpp')
+
+# g++ collects its garbage from 128 MiB on, which nearly every file here passes. This is in KiB.
+add_project_arguments(gcc ? ['--param=ggc-min-heapsize=786432'] : [], language: 'cpp')
+
+# Meson would give these to some targets only, which then could not share precompiled headers.
+add_project_arguments('-fPIC', '-pthread', language: 'cpp')
 
 # On arm64 the compiler would fuse a multiplication and an addition, and so round otherwise than on amd64.
 if host_machine.cpu_family() == 'aarch64'
@@ -61,12 +68,15 @@ mariadb = dependency('libmariadb', include_type: 'system')
 root = include_directories('.')
 
 # Most of what it costs to compile a file are headers and templates, which its neighbours need as well. With
-# `override_options: together` the compiler takes up to eight files of a target at once. These share their anonymous
+# `override_options: together` the compiler takes up to 32 files of a target at once. These share their anonymous
 # namespaces: no two of them may define one name.
-together = ['unity=on', 'unity_size=8']
+together = ['unity=on', 'unity_size=32']
+# For the core, its tests and the simulator, where a change should be compiled soon.
+in_eights = ['unity=on', 'unity_size=8']
 # For g++ such a file is a header, and a class of a header should have no field of a type that is local to it.
-together_args = '-Wno-subobject-linkage'
+add_project_arguments(compiler.get_supported_arguments('-Wno-subobject-linkage'), language: 'cpp')
 
+subdir('tools/precompiled')
 subdir('core')
 subdir('replay')
 if get_option('product')

@@ -2,10 +2,7 @@ threads = dependency('threads')
 openssl = dependency('openssl')
 json = dependency('nlohmann_json', include_type: 'system')
 
-# Most adapters spend their time waiting for I/O. With light optimization they compile in two thirds
-# of the time. disk and journal read whole files, so they keep the normal optimization.
-light = ['optimization=g']
-
+# Most adapters wait for I/O, and are `light`. Those that read whole files are `optimized`.
 subdir('base')
 subdir('clock')
 subdir('disk')

@@ -1,15 +1,16 @@
-core_base = static_library('core_base', 'base/check.cpp', 'base/ids.cpp', include_directories: root)
+core_base = static_library('core_base', 'base/check.cpp', 'base/ids.cpp', include_directories: root,
+  dependencies: optimized)
 
 # The arrows of the design: each folder sees only those before it.
 core_model = static_library('core_model',
   'model/command.cpp', 'model/observation.cpp', 'model/state.cpp',
-  include_directories: root, link_with: core_base)
+  include_directories: root, link_with: core_base, override_options: together, dependencies: optimized)
 core_facts = static_library('core_facts',
   'facts/doubts.cpp', 'facts/evidence.cpp', 'facts/fold.cpp', 'facts/growth.cpp',
   'facts/judging.cpp', 'facts/memory.cpp', 'facts/sizes.cpp', 'facts/strength.cpp',
   'facts/fold_outcome.cpp', 'facts/fold_record.cpp',
   include_directories: root, link_with: core_model,
-  override_options: together, cpp_args: ['-fno-exceptions', together_args])
+  override_options: in_eights, dependencies: pure)
 # The tables of recovery and of volumes both call their verdicts by the bare name: not in one group of eight.
 core_rules = static_library('core_rules',
   'rules/content.cpp', 'rules/etcd_versions.cpp', 'rules/identity.cpp', 'rules/intent.cpp',
@@ -22,33 +23,28 @@ core_rules = static_library('core_rules',
   'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/handover.cpp',
   'rules/takeover.cpp',
   include_directories: root, link_with: core_facts,
-  override_options: together, cpp_args: ['-fno-exceptions', together_args])
+  override_options: in_eights, dependencies: pure)
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',
-  include_directories: root, link_with: core_rules, cpp_args: '-fno-exceptions')
+  include_directories: root, link_with: core_rules, dependencies: pure)
 
 boost = dependency('boost', version: '>= 1.81', include_type: 'system')
-# Not with clang: it refuses a precompiled header from ccache, because the files are newer.
-gcc = compiler.get_id() == 'gcc'
-# Without debug information: it spells out each function that MSM inlines with its whole table, which
-# made the program a gigabyte. Backtraces still name the conditions and actions.
 core_lifecycles = static_library('core_lifecycles',
   'lifecycles/alarm.cpp', 'lifecycles/lease.cpp', 'lifecycles/backup.cpp', 'lifecycles/cluster.cpp', 'lifecycles/member.cpp',
   'lifecycles/process.cpp', 'lifecycles/membership_change.cpp', 'lifecycles/replica.cpp', 'lifecycles/space.cpp',
   'lifecycles/volume.cpp', 'lifecycles/migration.cpp', 'lifecycles/backup_run.cpp',
   'lifecycles/request.cpp', 'lifecycles/restart.cpp', 'lifecycles/restore.cpp', 'lifecycles/rollout.cpp',
-  include_directories: root, link_with: core_rules, dependencies: boost,
-  cpp_pch: gcc ? 'lifecycles/precompiled.hpp' : [],
-  cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', gcc ? '-fpch-preprocess' : []])
+  include_directories: root, link_with: core_rules, dependencies: [lifecycle, boost])
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
-  include_directories: root, link_with: core_lifecycles, cpp_args: '-fno-exceptions')
+  include_directories: root, link_with: core_lifecycles, dependencies: pure)
 
 # When it moves a message, g++ 12 warns of the alternatives that the message does not hold.
-consensus_args = ['-fno-exceptions', together_args, gcc ? '-Wno-maybe-uninitialized' : []]
+consensus_args = gcc ? ['-Wno-maybe-uninitialized'] : []
 # Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
 core_consensus = static_library('core_consensus',
   'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
   'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/hand_over.cpp',
-  include_directories: root, link_with: core_rules, override_options: together, cpp_args: consensus_args)
+  include_directories: root, link_with: core_rules, override_options: in_eights, cpp_args: consensus_args,
+  dependencies: pure)
 
 subdir('wire')
 subdir('engine')

@@ -7,5 +7,5 @@ incident_page = custom_target('incident_page',
 incident_page_lib = static_library('incident_page', incident_page, cpp_args: '-Wno-overlength-strings')
 
 incident_lib = static_library('incident', 'account.cpp', 'describe.cpp', 'incident.cpp', 'page.cpp', 'summary.cpp',
-  include_directories: root, link_with: [replay_lib, incident_page_lib], dependencies: json,
-  override_options: ['optimization=g'] + together)
+  include_directories: root, link_with: [replay_lib, incident_page_lib], dependencies: [light, json],
+  override_options: together)

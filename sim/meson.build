@@ -1,5 +1,6 @@
 # An object of its own: tests/architecture lets it use threads.
-sim_enumerate = static_library('sim_enumerate', 'enumerate/enumerate.cpp', include_directories: root, link_with: core_engine)
+sim_enumerate = static_library('sim_enumerate', 'enumerate/enumerate.cpp', include_directories: root, link_with: core_engine,
+  dependencies: optimized)
 # All that mutants change: tests/mutants links changed copies in place of the whole library.
 sim_apart = static_library('sim_apart',
   'faults/episodes.cpp', 'faults/weather.cpp', 'oracles/commands.cpp', 'oracles/contents.cpp',
@@ -7,7 +8,7 @@ sim_apart = static_library('sim_apart',
   'oracles/oracles.cpp', 'oracles/peace.cpp', 'ports/journal.cpp', 'run/conclude.cpp', 'world/agent.cpp',
   'world/agent_commands.cpp', 'world/raft.cpp', 'world/supervisor.cpp', 'world/world.cpp',
   include_directories: root, link_with: [core_engine, core_consensus],
-  override_options: together, cpp_args: together_args)
+  override_options: in_eights, dependencies: optimized)
 sim_lib = static_library('sim',
   'coverage/coverage.cpp', 'enumerate/faults.cpp', 'faults/ailments.cpp',
   'faults/catalogue.cpp', 'kernel/queue.cpp', 'oracles/findings.cpp', 'oracles/losses.cpp', 'oracles/starts.cpp',
@@ -19,5 +20,5 @@ sim_lib = static_library('sim',
   'migration/kine_table.cpp', 'migration/life.cpp', 'backup/life.cpp',
   'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp', 'world/owner.cpp', 'world/owner_pods.cpp',
   include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine, core_consensus],
-  override_options: together, cpp_args: together_args)
+  override_options: in_eights, dependencies: optimized)
 

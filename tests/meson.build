@@ -1,9 +1,11 @@
 # Tests are compiled `together` (../meson.build), so local names must differ between files.
-gtest = declare_dependency(dependencies: dependency('gtest', main: false), compile_args: '-Wno-shadow')
-gtest_main_optimized = declare_dependency(dependencies: dependency('gtest_main', main: true), compile_args: '-Wno-shadow')
-# Most tests wait for what they test. Without optimization they take a third less time to compile. Laws, which run
-# many cases, and tests that read a whole disk while a cluster waits take `gtest_main_optimized` or `gtest`.
-gtest_main = declare_dependency(dependencies: gtest_main_optimized, compile_args: ['-O0', '-U_FORTIFY_SOURCE'])
+gtest = [test_optimized, dependency('gtest', main: false)]
+# Most tests wait for what they test. Without optimization they take a third less time to compile.
+gtest_main = [test_unoptimized, dependency('gtest_main')]
+# For tests that read a whole disk while a cluster waits.
+gtest_main_light = [test_light, dependency('gtest_main')]
+# For laws, which run many cases.
+gtest_main_optimized = [test_optimized, dependency('gtest_main')]
 gmock = dependency('gmock')
 
 subdir('unit')

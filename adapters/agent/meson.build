@@ -6,4 +6,4 @@ adapters_agent = static_library('adapters_agent',
   'etcd_stop.cpp', 'control_plane.cpp', 'inbox.cpp', 'health/replica_health.cpp', 'reporter.cpp',
   include_directories: root,
   link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_status, replay_lib],
-  dependencies: [boost, json, threads], override_options: light + together)
+  dependencies: [light, boost, json, threads], override_options: together)

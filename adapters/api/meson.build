@@ -10,12 +10,12 @@ api_generated = custom_target('api_agent_pb',
 api_wire = static_library('api_wire', api_generated,
   include_directories: root,
   cpp_args: ['-w'],
-  dependencies: [protobuf, grpcpp], override_options: light)
+  dependencies: [light, protobuf, grpcpp])
 
 adapters_api = static_library('adapters_api',
   'client.cpp', 'convert.cpp', 'server.cpp',
   api_generated[1], api_generated[3],
   include_directories: root,
-  cpp_args: ['-isystem', meson.project_build_root(), together_args],
+  cpp_args: ['-isystem', meson.project_build_root()],
   link_with: api_wire,
-  dependencies: [protobuf, grpcpp, threads], override_options: light + together)
+  dependencies: [light, protobuf, grpcpp, threads], override_options: together)

@@ -3,11 +3,11 @@ adapters_backup = static_library('adapters_backup',
   'snapshot.cpp', 'spool.cpp', 'tail.cpp', 'tail_writer.cpp',
   include_directories: root,
   link_with: [adapters_object_store, adapters_pki, adapters_revisions],
-  dependencies: json, override_options: ['unity=on', 'unity_size=10'])
+  dependencies: [optimized, json], override_options: together)
 
 # What reads from a running etcd; programs that only read a store do without it.
 adapters_backup_run = static_library('adapters_backup_run',
   'continuous_backup.cpp', 'drill.cpp', 'follow_report.cpp', 'member.cpp', 'prune.cpp',
   include_directories: root,
   link_with: [adapters_backup, adapters_metrics, adapters_process, core_engine],
-  dependencies: [json, threads], override_options: light + together)
+  dependencies: [light, json, threads], override_options: together)

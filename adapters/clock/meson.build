@@ -1,2 +1,2 @@
 adapters_clock = static_library('adapters_clock', 'clock.cpp', include_directories: root,
-  link_with: core_engine, override_options: light)
+  link_with: core_engine, dependencies: light)

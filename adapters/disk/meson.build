@@ -3,4 +3,4 @@ adapters_disk = static_library('adapters_disk',
   'volume.cpp', 'wal.cpp', 'wal_commit.cpp', 'bbolt_writer.cpp', 'member_log.cpp',
   'wal_salvage.cpp', 'separate_wal.cpp',
   include_directories: root, link_with: [adapters_files, core_wire],
-  dependencies: json, override_options: together)
+  dependencies: [optimized, json], override_options: together)

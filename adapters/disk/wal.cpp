@@ -318,13 +318,14 @@ class Folder {
     SeeEntry see_;
 };
 
-enum class Place { last_segment, before_the_last };
+enum class SegmentPosition { last_segment, before_the_last };
 
 // Adds the record of the current frame. True when the segment is torn and ends here.
-Result<bool> add_frame(const Segment& segment, Place place, Folder& folder) {
+Result<bool> add_frame(const Segment& segment, SegmentPosition position, Folder& folder) {
     const auto record = parse_record(segment.record());
     if (!record || folder.check(*record) == Folder::Checksum::bad) {
-        const bool repairable = place == Place::last_segment && segment.holds_empty_sector();
+        const bool repairable =
+            position == SegmentPosition::last_segment && segment.holds_empty_sector();
         if (repairable && (!record || record->type != record_type::crc)) {
             folder.tear(segment.place());
             return true;
@@ -338,18 +339,18 @@ Result<bool> add_frame(const Segment& segment, Place place, Folder& folder) {
     return false;
 }
 
-Result<void> add_segment(Segment& segment, Place place, Folder& folder) {
+Result<void> add_segment(Segment& segment, SegmentPosition position, Folder& folder) {
     while (true) {
         auto next = QUORATE_TRY(segment.next());
         if (next == Segment::Next::end) return {};
         if (next == Segment::Next::torn) {
-            if (place == Place::before_the_last) {
+            if (position == SegmentPosition::before_the_last) {
                 return refused("the WAL is damaged: a record is truncated", segment.place());
             }
             folder.tear(segment.place());
             return {};
         }
-        auto ended = QUORATE_TRY(add_frame(segment, place, folder));
+        auto ended = QUORATE_TRY(add_frame(segment, position, folder));
         if (ended) return {};
     }
 }
@@ -386,8 +387,9 @@ Result<WalFacts> read_wal(const fs::path& directory, const SeeEntry& see) {
     folder.show(see);
     for (const std::string& name : names) {
         auto segment = QUORATE_TRY(Segment::open(directory / name));
-        const Place place = name == names.back() ? Place::last_segment : Place::before_the_last;
-        if (auto added = add_segment(segment, place, folder); !added) {
+        const SegmentPosition position =
+            name == names.back() ? SegmentPosition::last_segment : SegmentPosition::before_the_last;
+        if (auto added = add_segment(segment, position, folder); !added) {
             return tl::unexpected(added.error());
         }
         folder.end(name, segment.offset());

@@ -12,7 +12,7 @@ etcd_headers = etcd_generated[1]
 etcd_wire = static_library('etcd_wire', etcd_generated,
   include_directories: root,
   cpp_args: ['-w'],
-  dependencies: protobuf, override_options: light)
+  dependencies: [light, protobuf])
 
 adapters_etcd = static_library('adapters_etcd',
   'client.cpp',
@@ -31,4 +31,4 @@ adapters_etcd = static_library('adapters_etcd',
   include_directories: root,
   cpp_args: ['-isystem', meson.project_build_root()],
   link_with: [etcd_wire, adapters_clock, adapters_files, adapters_http],
-  dependencies: [protobuf, grpcpp, threads], override_options: light + together)
+  dependencies: [light, protobuf, grpcpp, threads], override_options: together)

@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <nlohmann/json.hpp>
 #include <string_view>
-#include <utility>
 
 namespace quorate {
 
@@ -19,32 +18,12 @@ inline constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
 inline constexpr std::size_t json_depth_max = 128;
 
 // Whether `text` has more than json_depth_max brackets open at once, not counting those in strings.
-inline bool json_is_too_deep(std::string_view text) {
-    std::size_t depth = 0;
-    bool in_string = false;
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        const char byte = text[at];
-        if (byte == '"') {
-            in_string = !in_string;
-        } else if (in_string) {
-            if (byte == '\\') ++at;
-        } else if (byte == '[' || byte == '{') {
-            if (++depth > json_depth_max) return true;
-        } else if ((byte == ']' || byte == '}') && depth > 0) {
-            --depth;
-        }
-    }
-    return false;
-}
+bool json_is_too_deep(std::string_view text);
 
 // Returns a value that is_discarded() if `text` is not JSON, is longer than `bytes_max`, or is too
 // deep. `keep` is the library's callback, with which a long list is read item by item. Throws only
 // what `keep` throws.
-inline nlohmann::json parse_json(std::string_view text, std::size_t bytes_max = json_bytes_max,
-                                 nlohmann::json::parser_callback_t keep = nullptr) {
-    if (text.size() > bytes_max || json_is_too_deep(text))
-        return nlohmann::json(nlohmann::json::value_t::discarded);
-    return nlohmann::json::parse(text, std::move(keep), false);
-}
+nlohmann::json parse_json(std::string_view text, std::size_t bytes_max = json_bytes_max,
+                          nlohmann::json::parser_callback_t keep = nullptr);
 
 }  // namespace quorate

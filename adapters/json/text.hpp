@@ -1,5 +1,5 @@
-// JSON as text and back. Only text.cpp compiles nlohmann's parser and writer, which takes
-// longer than compiling their callers.
+// JSON as text and back. These are not inline, because nlohmann's parser and writer take longer
+// to compile than their callers.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

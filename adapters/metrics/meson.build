@@ -1,3 +1,3 @@
 adapters_metrics = static_library('adapters_metrics', 'backup.cpp', 'metrics.cpp', include_directories: root,
   link_with: core,
-  dependencies: dependency('prometheus-cpp-core', include_type: 'system'), override_options: light)
+  dependencies: [light, dependency('prometheus-cpp-core', include_type: 'system')], override_options: together)

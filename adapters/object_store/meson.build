@@ -1,4 +1,4 @@
 adapters_object_store = static_library('adapters_object_store', 'directory.cpp', 'inflater.cpp', 'open.cpp', 'packing.cpp', 'program_filter.cpp', 'registry.cpp', 'registry_access.cpp', 'retrying_client.cpp', 's3.cpp', 's3_access.cpp', 'check.cpp',
   'origin.cpp', 'rclone.cpp', 'registry_repository.cpp', 's3_bucket.cpp', 's3_credentials.cpp', 's3_error.cpp', 'variables.cpp', 'xml.cpp', 'remote.cpp',
   include_directories: root, link_with: [adapters_clock, adapters_files, adapters_http],
-  dependencies: [dependency('expat'), openssl, rocksdb], cpp_args: together_args, override_options: light + together)
+  dependencies: [light, dependency('expat'), openssl, rocksdb], override_options: together)

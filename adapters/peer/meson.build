@@ -8,12 +8,12 @@ peer_generated = custom_target('peer_pb',
 peer_wire = static_library('peer_wire', peer_generated,
   include_directories: root,
   cpp_args: ['-w'],
-  dependencies: protobuf, override_options: light)
+  dependencies: [light, protobuf])
 
 adapters_peer = static_library('adapters_peer',
   'address.cpp', 'client.cpp', 'signed_report.cpp', 'server.cpp', 'trust.cpp', 'wire.cpp',
   peer_generated[1],
   include_directories: root,
-  cpp_args: ['-isystem', meson.project_build_root(), together_args],
+  cpp_args: ['-isystem', meson.project_build_root()],
   link_with: [core_wire, peer_wire, adapters_base, adapters_clock, adapters_files, adapters_http],
-  dependencies: [protobuf, openssl, threads], override_options: light + together)
+  dependencies: [light, protobuf, openssl, threads], override_options: together)

@@ -2,4 +2,4 @@ adapters_pki = static_library('adapters_pki',
   'ca.cpp', 'file_set.cpp', 'pki.cpp', 'x509.cpp', 'credentials.cpp', 'signing_key.cpp', 'ca_rotation.cpp',
   'clients.cpp',
   include_directories: root, link_with: [adapters_clock, adapters_machine],
-  dependencies: [openssl, json], override_options: light + together)
+  dependencies: [light, openssl, json], override_options: together)

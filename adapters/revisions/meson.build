@@ -3,6 +3,6 @@ adapters_revisions = static_library('adapters_revisions',
   'partial_restore.cpp', 'record.cpp', 'snapshot_writer.cpp', 'trailer.cpp', 'users.cpp', 'usage.cpp',
   include_directories: root,
   link_with: [adapters_clock, adapters_disk, adapters_etcd, adapters_pki, core_rules],
-  dependencies: json, override_options: ['unity=on', 'unity_size=10'])
+  dependencies: [optimized, json], override_options: together)
 
 subdir('import')

@@ -12,7 +12,7 @@ namespace {
 constexpr disk::Retention retention{hours(24 * 14), Bytes{std::uint64_t{4} << 30}, 2};
 // Two segments of etcd's log, which etcd creates in advance, and some space for the journal and the
 // logs. With less, etcd may end at any moment.
-constexpr Bytes room{std::uint64_t{160} << 20};
+constexpr Bytes room_wanted{std::uint64_t{160} << 20};
 constexpr Span look_period = seconds(10);
 constexpr std::size_t deleted_max = 5;
 
@@ -44,7 +44,7 @@ FormerDataKeeper::Look FormerDataKeeper::take_a_look() const {
     const disk::May may = [this] { return others_serve_.load(); };
     note(disk::prune_set_aside(volume_, retention, clock::wall(), may),
          "its retention period expired");
-    note(disk::make_room(volume_, room, may), "the volume was full");
+    note(disk::make_room(volume_, room_wanted, may), "the volume was full");
     look.kept = disk::kept_data(volume_);
     return look;
 }

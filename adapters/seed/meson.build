@@ -5,4 +5,4 @@ adapters_seed = static_library('adapters_seed',
   include_directories: root,
   link_with: [adapters_base, adapters_clock, adapters_config, adapters_disk, adapters_etcd,
     adapters_machine, adapters_pki, adapters_process, adapters_backup_run, adapters_import],
-  dependencies: json, override_options: light + together)
+  dependencies: [light, json], override_options: together)

@@ -4,4 +4,4 @@ adapters_status = static_library('adapters_status',
   'operation_report.cpp', 'status_json.cpp', 'merge.cpp', 'ask.cpp', 'prompt.cpp',
   include_directories: root,
   link_with: [core, adapters_api, adapters_config, adapters_http, adapters_metrics, adapters_seed],
-  dependencies: json, override_options: light + together)
+  dependencies: [light, json], override_options: together)

@@ -1,2 +1,2 @@
 core_engine = static_library('core_engine', 'engine.cpp', 'migration.cpp', 'backup_run.cpp', include_directories: root,
-  link_with: core)
+  link_with: core, override_options: together, dependencies: optimized)

@@ -10,7 +10,7 @@ bool has_outcome(const CommandBody& body) {
 
 namespace {
 
-struct NameOf {
+struct CommandName {
     const char* operator()(const ExamineDisk&) const { return "ExamineDisk"; }
     const char* operator()(const SetAsideData&) const { return "SetAsideData"; }
     const char* operator()(const StampVolume&) const { return "StampVolume"; }
@@ -43,6 +43,6 @@ struct NameOf {
 
 }  // namespace
 
-const char* name_of(const CommandBody& body) { return std::visit(NameOf{}, body); }
+const char* name_of(const CommandBody& body) { return std::visit(CommandName{}, body); }
 
 }  // namespace quorate

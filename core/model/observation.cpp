@@ -3,7 +3,7 @@
 namespace quorate {
 namespace {
 
-struct NameOf {
+struct ObservationName {
     const char* operator()(const AgentStarted&) const { return "AgentStarted"; }
     const char* operator()(const DesiredSeen&) const { return "DesiredSeen"; }
     const char* operator()(const RecordSeen&) const { return "RecordSeen"; }
@@ -24,6 +24,8 @@ struct NameOf {
 
 }  // namespace
 
-const char* name_of(const Observation& observation) { return std::visit(NameOf{}, observation); }
+const char* name_of(const Observation& observation) {
+    return std::visit(ObservationName{}, observation);
+}
 
 }  // namespace quorate

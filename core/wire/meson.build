@@ -1,5 +1,5 @@
 core_wire_frame = static_library('core_wire_frame', 'crc32c.cpp', 'frame.cpp',
-  include_directories: root, link_with: core_base)
+  include_directories: root, link_with: core_base, dependencies: optimized)
 
 # No code is generated for the messages: the structs of the core say how they are written. The
 # program has the schema for the names in JSON.
@@ -11,6 +11,5 @@ wire_schema = custom_target('wire_schema',
 
 core_wire = static_library('core_wire',
   'codec.cpp', 'digest.cpp', 'entry.cpp', 'messages.cpp', 'record.cpp', 'shape.cpp', wire_schema,
-  include_directories: root, override_options: together, cpp_args: together_args,
-  link_with: [core_model, core_wire_frame],
-  dependencies: [protobuf, boost])
+  include_directories: root, override_options: together, link_with: [core_model, core_wire_frame],
+  dependencies: [optimized, protobuf, boost])

@@ -89,7 +89,8 @@ WIDE = [
 
 # Libraries that only these files may include, and why.
 ONLY = [
-    (r"boost/(msm|mpl|serialization)/", r"core/lifecycles/((table|precompiled)\.hpp|\w+\.cpp)$",
+    (r"boost/(msm|mpl|serialization)/",
+     r"(core/lifecycles/(table\.hpp|\w+\.cpp)|tools/precompiled/headers/lifecycles\.hpp)$",
      "MSM stays behind core/lifecycles/table.hpp"),
     (r".*\.pb\.h$|google/protobuf/", r"(core/wire|adapters/etcd|adapters/api|adapters/peer|tools)/",
      "protobuf is for the edges"),

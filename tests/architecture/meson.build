@@ -6,7 +6,7 @@ source_root = meson.project_source_root()
 compile_with = compiler.cmd_array()
 
 core_dump = executable('core_dump', 'dump.cpp', include_directories: root, link_with: core,
-  dependencies: dependency('nlohmann_json', include_type: 'system'))
+  dependencies: [optimized, dependency('nlohmann_json', include_type: 'system')])
 
 # Otherwise Python leaves bytecode in the source tree.
 quiet = environment({'PYTHONDONTWRITEBYTECODE': '1'})

@@ -12,7 +12,7 @@ import source
 
 # A call of a library's parser, and the one file that may make it. That of JSON has a twin for ordered fields.
 READERS = [
-    (re.compile(r"\b\w*[jJ]son::(?:parse|sax_parse|accept)\s*\("), "adapters/json/reader.hpp"),
+    (re.compile(r"\b\w*[jJ]son::(?:parse|sax_parse|accept)\s*\("), "adapters/json/reader.cpp"),
     (re.compile(r"\bYAML::(?:Load\w*\s*\(|Parser\b)"), "adapters/config/yaml_reader.cpp"),
     (re.compile(r"\b(?:read_xml|XML_Parse)\s*\("), "adapters/object_store/xml.cpp"),
 ]
@@ -21,7 +21,7 @@ READERS = [
 def problems_in(path, text):
     bare = source.code(text)
     for call, reader in READERS:
-        if str(path).replace("ordered_reader", "reader") == reader:
+        if str(path).replace("ordered_reader.hpp", "reader.cpp") == reader:
             continue
         for match in call.finditer(bare):
             yield (f"{path}:{source.line_of(bare, match.start())}: {match.group()} has no limit of "

@@ -43,7 +43,7 @@ e2e_tests = executable('e2e',
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
   link_with: [e2e_support, adapters_agent, adapters_sql],
-  dependencies: [gtest_main_optimized, json, threads])
+  dependencies: [gtest_main_light, json, threads])
 
 # Every case on every supported etcd: Debian's own, the newest of each line, and the releases below the membership
 # boundary. A short run takes each case once, a quarter of them on each of the first four releases. `tools/test
@@ -65,7 +65,7 @@ endforeach
 # Some keys return into a running cluster. The long cases need Kubernetes, or wait for a backup in vain.
 partial_restore_tests = executable('partial_restore', 'partial_restore_test.cpp',
   include_directories: root, link_with: [e2e_support, adapters_agent],
-  dependencies: [gtest_main_optimized, json, threads])
+  dependencies: [gtest_main_light, json, threads])
 foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Long*'}
   test('e2e-' + name, partial_restore_tests,
     suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
@@ -97,7 +97,7 @@ test('e2e-upgrade', e2e_tests,
 
 # The rolling restart of `set`, `upgrade` and the CA rotation.
 rollout_tests = executable('rollout', 'rollout_test.cpp',
-  include_directories: root, link_with: [e2e_support, adapters_pki], dependencies: [gtest_main_optimized, json, threads])
+  include_directories: root, link_with: [e2e_support, adapters_pki], dependencies: [gtest_main_light, json, threads])
 foreach name, cases : {'rollout': '-Long*', 'rollout-long': 'Long*'}
   test('e2e-' + name, rollout_tests,
     suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
@@ -109,7 +109,7 @@ endforeach
 
 # Users, v2 keys and logs on every path by which data moves.
 whole_data = executable('whole_data', 'whole_data_test.cpp',
-  include_directories: root, link_with: [e2e_support, adapters_agent], dependencies: [gtest_main_optimized, json, threads])
+  include_directories: root, link_with: [e2e_support, adapters_agent], dependencies: [gtest_main_light, json, threads])
 foreach release : ['3.4', '3.5', '3.6', '3.7']
   test('e2e-whole-data-' + release, whole_data,
     suite: release == '3.6' ? ['e2e'] : ['e2e', 'long'],
@@ -120,7 +120,7 @@ endforeach
 
 # Named clients and authentication. Releases of etcd differ in what needs a login.
 clients_tests = executable('clients', 'clients_test.cpp',
-  include_directories: root, link_with: e2e_support, dependencies: [gtest_main_optimized, json, threads])
+  include_directories: root, link_with: e2e_support, dependencies: [gtest_main_light, json, threads])
 foreach release : ['3.4', '3.5', '3.6', '3.7']
   test('e2e-clients-all-' + release, clients_tests, suite: ['e2e', 'long'],
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
@@ -130,7 +130,7 @@ test('e2e-clients', clients_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
 
 backup_run_tests = executable('backup_run', 'backup_run_test.cpp',
   include_directories: root, link_with: [e2e_support, adapters_backup, adapters_import],
-  dependencies: [gtest_main_optimized, json, threads])
+  dependencies: [gtest_main_light, json, threads])
 test('e2e-backup-run', backup_run_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
   env: {'QUORATE_E2E_ETCD': '3.4', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 600)
 test('e2e-backup-run-long', backup_run_tests, suite: ['e2e', 'long'], args: '--gtest_filter=*RunningBackup.*',
@@ -156,13 +156,13 @@ test('e2e-salvage', salvage_tests,
   timeout: 900)
 
 test('e2e-usage', executable('usage', 'usage_test.cpp',
-    include_directories: root, override_options: light, link_with: [e2e_support, test_etcd],
-    dependencies: [gtest_main_optimized, json, threads]),
+    include_directories: root, link_with: [e2e_support, test_etcd],
+    dependencies: [gtest_main_light, json, threads]),
   suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
 test('e2e-check', executable('check', 'check_test.cpp',
-    include_directories: root, override_options: light, link_with: test_etcd,
-    dependencies: [gtest_main_optimized, json, threads]),
+    include_directories: root, link_with: test_etcd,
+    dependencies: [gtest_main_light, json, threads]),
   suite: 'e2e', env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
 subdir('hostile')

@@ -57,21 +57,20 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp', '../../core/rules/handover.cpp',
   '../../core/rules/takeover.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
-  include_directories: root, override_options: together, cpp_args: ['-fno-exceptions', together_args],
-  build_by_default: false)
+  include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
-  dependencies: boost, cpp_args: ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS'],
-  build_by_default: false)
+  dependencies: [lifecycle, boost], build_by_default: false)
 consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
   '../../core/consensus/hand_over.cpp',
-  include_directories: root, override_options: together, cpp_args: consensus_args, build_by_default: false)
+  include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
+  dependencies: pure)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,
-  override_options: together, cpp_args: together_args, build_by_default: false)
+  override_options: in_eights, build_by_default: false, dependencies: optimized)
 
 # link_whole: only code that is not mutated comes from the product's own libraries.
 quorate_mutants = executable('quorate-mutants', 'main.cpp', 'runner.cpp', mutants[0],
   include_directories: root, link_whole: [core_mutated, lifecycles_mutated, consensus_mutated, sim_mutated], link_with: sim_lib,
-  build_by_default: false)
+  build_by_default: false, dependencies: optimized)
 
 test('mutants', quorate_mutants,
   args: ['--scenarios', meson.project_source_root() / 'scenarios', '--jobs', '2',

@@ -24,7 +24,7 @@ test('core', executable('core_test',
   'core/rules/found_etcd_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
   'core/rules/adoption_test.cpp',
   'core/rules/takeover_test.cpp',
-  include_directories: root, override_options: together, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
   'core/consensus/servers_test.cpp', 'core/consensus/hand_over_test.cpp',
@@ -39,7 +39,7 @@ test('core_backup_run', executable('core_backup_run_test', 'core/lifecycles/back
 # Events, decisions, states and records as bytes.
 test('wire_messages', executable('wire_messages_test',
   'core/wire/messages_test.cpp', 'core/wire/releases_test.cpp', 'core/wire/schema_test.cpp',
-  include_directories: root, override_options: together, link_with: core_wire,
+  include_directories: root, override_options: in_eights, link_with: core_wire,
   dependencies: [gtest_main, boost, protobuf]),
   env: {'QUORATE_GOLDEN': meson.project_source_root() / 'tests/golden'}, suite: ['unit', 'watched'])
 

@@ -1,5 +1,5 @@
 xv_tests = executable('xv', 'xv_test.cpp',
-  include_directories: root, link_with: simulator_lib, dependencies: gtest_main_optimized)
+  include_directories: root, link_with: simulator_lib, dependencies: gtest_main_light)
 
 # The releases run in parallel, because clusters of real etcd wait most of the time. Older releases with other rules
 # for membership run with `tools/test --long`.

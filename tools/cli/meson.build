@@ -9,4 +9,4 @@ commit_lib = static_library('commit', include_directories: root, cpp_args: '-DQU
 cli_lib = static_library('cli', 'command_line.cpp', 'completion.cpp', 'duration.cpp', 'exit.cpp', 'help.cpp',
   'ports.cpp', 'printable.cpp', 'wrap.cpp',
   include_directories: root,
-  link_with: [commit_lib, adapters_process, adapters_settings, core_rules], dependencies: cli11, override_options: wait_for_others + together)
+  link_with: [commit_lib, adapters_process, adapters_settings, core_rules], dependencies: [light, cli11], override_options: together)

@@ -36,16 +36,16 @@ quorate_cli = static_library('quorate_cli',
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
   link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_api, adapters_journal, adapters_machine, adapters_pki,
     adapters_checkup, adapters_process, core, core_wire, replay_lib, incident_lib],
-  dependencies: [json, boost, threads],
-  override_options: wait_for_others + together)
+  dependencies: [light, json, boost, threads],
+  override_options: together)
 
 quorate = executable('quorate', 'main.cpp',
   include_directories: root,
   link_with: quorate_cli,
-  build_by_default: true)
+  build_by_default: true, dependencies: optimized)
 
 # Beside quorate, where `quorate sim` looks for it.
 quorate_sim = executable('quorate-sim', '../simulator/main.cpp',
   include_directories: root,
   link_with: simulator_lib,
-  build_by_default: true)
+  build_by_default: true, dependencies: optimized)

@@ -5,5 +5,4 @@ simulator_lib = static_library('simulator',
   'swarm_verbs.cpp', 'verbs.cpp', 'verdict.cpp', 'xv.cpp', 'xv_verb.cpp',
   include_directories: root,
   link_with: [cli_lib, incident_lib, sim_lib, xv_lib],
-  dependencies: threads,
-  override_options: wait_for_others)
+  dependencies: [light, threads], override_options: together)

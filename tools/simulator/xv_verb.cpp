@@ -11,7 +11,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::atomic<bool> stop = false;
+std::atomic<bool> is_interrupted = false;
 
 struct Asked {
     std::vector<std::string> files;
@@ -56,11 +56,12 @@ Exit run(Asked& asked) {
     // The first Ctrl-C ends the run after the current scenarios, the second at once; etcd ends with
     // this process.
     std::signal(SIGINT, [](int) {
-        stop = true;
+        is_interrupted = true;
         std::signal(SIGINT, SIG_DFL);
     });
-    const XvReport report = run_xv(
-        options, stop, [](const XvResult& result) { std::cout << text_of(result) << std::endl; });
+    const XvReport report = run_xv(options, is_interrupted, [](const XvResult& result) {
+        std::cout << text_of(result) << std::endl;
+    });
     std::cout << text_of(report) << std::endl;
     return static_cast<Exit>(report.exit_code());
 }

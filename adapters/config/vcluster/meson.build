@@ -12,4 +12,4 @@ adapters_vcluster = static_library('adapters_vcluster',
   include_directories: root,
   cpp_args: '-DVALIJSON_USE_EXCEPTIONS=1',
   link_with: adapters_config,
-  dependencies: [json, yaml], override_options: light + together)
+  dependencies: [light, json, yaml], override_options: together)

@@ -4,4 +4,4 @@ adapters_machine_place = static_library('adapters_machine_place',
   # Not in adapters_machine, which also serves programs that have no loop.
   '../../machine/file_watch.cpp',
   include_directories: root, link_with: [adapters_agent, adapters_migration],
-  dependencies: [json, threads], override_options: light + together)
+  dependencies: [light, json, threads], override_options: together)

@@ -3,4 +3,4 @@ adapters_pod_place = static_library('adapters_pod_place',
   'generation.cpp', 'identity.cpp', 'migration.cpp', 'pod_place.cpp',
   include_directories: root,
   link_with: [adapters_agent, adapters_kube, adapters_log, adapters_migration, adapters_vcluster],
-  dependencies: [json, threads], override_options: light + together)
+  dependencies: [light, json, threads], override_options: together)

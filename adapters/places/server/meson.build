@@ -2,4 +2,4 @@ adapters_server_place = static_library('adapters_server_place',
   'agent_keeper.cpp', 'directory.cpp', 'door.cpp', 'joining.cpp', 'replication.cpp', 'server.cpp',
   'server_place.cpp', 'shared_files.cpp', 'adopting.cpp',
   include_directories: root, link_with: [adapters_machine_place, adapters_servers],
-  cpp_args: together_args, dependencies: [json, threads], override_options: light + together)
+  dependencies: [light, json, threads], override_options: together)

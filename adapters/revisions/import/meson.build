@@ -3,4 +3,4 @@ adapters_import = static_library('adapters_import',
   'zip_reader.cpp',
   include_directories: root,
   link_with: [adapters_object_store, adapters_revisions, adapters_sql],
-  dependencies: json, override_options: together)
+  dependencies: [optimized, json], override_options: together)

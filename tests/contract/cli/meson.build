@@ -16,7 +16,7 @@ foreach name : ['help', 'old_backups']
 endforeach
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
-  include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [json, threads])
+  include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [optimized, json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
   'stopped_etcd_test.cpp', 'restored_data_test.cpp',
   include_directories: root, override_options: together,

@@ -252,7 +252,7 @@ Exit check(const SnapshotArguments& arguments) {
 }
 
 // The words of a verb that reads one snapshot.
-Words named(const char* verb, const SnapshotArguments& arguments) {
+Words words_naming_snapshot(const char* verb, const SnapshotArguments& arguments) {
     Words words{verb, arguments.store};
     if (!arguments.source.name.empty()) words.push_back(arguments.source.name);
     for (std::string& word : choice_words(arguments.source))
@@ -290,7 +290,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     add_source_options(got, arguments->source, arguments->moment);
     add_give_up(got, arguments->give_up);
     runs(got, get, [](const auto& a) {
-        Words words = named("get", a);
+        Words words = words_naming_snapshot("get", a);
         if (a.moment.time) words.insert(words.end(), {"--at", *a.moment.time});
         if (a.moment.revision)
             words.insert(words.end(), {"--revision", std::to_string(*a.moment.revision)});
@@ -306,7 +306,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     verified.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     verified.add_option("--etcd", arguments->etcd, "etcd binary; default: as for up");
     add_choice_options(verified, arguments->source);
-    runs(verified, verify, [](const auto& a) { return named("verify", a); });
+    runs(verified, verify, [](const auto& a) { return words_naming_snapshot("verify", a); });
 
     const Verb deleted = add("delete", "deletes the named snapshots");
     deleted.add_option("names", arguments->names, "snapshots, as shown by list").required();

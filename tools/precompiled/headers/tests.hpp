@@ -1,0 +1,5 @@
+// For tests.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tools/precompiled/headers/system.hpp"
