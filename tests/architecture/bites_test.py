@@ -288,9 +288,9 @@ class Headers(Folder):
         self.write("core/base/a.hpp", "#pragma once\nstd::string name();\n")
         self.assertIn("core/base/a.hpp does not compile alone", self.said())
 
-    def test_what_its_source_includes_second_is_not_taken_for_whole(self):
+    def test_what_its_source_includes_first_is_not_taken_for_whole(self):
         self.write("core/base/a.hpp", "#pragma once\nstd::string name();\n")
-        self.write("core/base/a.cpp", '#include <string>\n#include "core/base/a.hpp"\n')
+        self.write("core/base/a.cpp", '#include "core/base/a.hpp"\n')
         self.assertIn("core/base/a.hpp does not compile alone", self.said())
 
     def test_a_whole_header_passes(self):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Every header compiles alone, so that includes may be in any order.
 
-What a source file of the same name includes first has been compiled alone by the build.
+The build does not show this: it compiles files in groups, after precompiled headers.
 Headers that include gRPC, protobuf or MSM are left to their own folders' builds: they take seconds
 each, and everybody there includes them first anyway.
 
@@ -34,16 +34,11 @@ def heavy(root, header, seen=None):
     return False
 
 
-def built_alone(root, header):
-    unit = (Path(root) / header).with_suffix(".cpp")
-    return unit.exists() and source.includes(unit.read_text())[:1] == [(False, header)]
-
-
 def light_headers(root, folders):
     for path in source.files(root):
         if path.suffix == ".hpp" and path.parts[0] in folders:
             header = str(path)
-            if not built_alone(root, header) and not heavy(root, header):
+            if not heavy(root, header):
                 yield header
 
 

@@ -30,7 +30,7 @@ test('rule_ids', python, args: [files('rule_ids.py'), core_dump, source_root],
   env: quiet, suite: 'architecture')
 header_folders = get_option('product') ? 'core,adapters,sim,replay,incident' : 'core,sim,replay'
 test('headers', python, args: [files('headers.py'), source_root, header_folders, compile_with],
-  env: quiet, suite: ['architecture', 'long'], timeout: 600)
+  env: quiet, suite: ['architecture', 'long'], timeout: 1800)
 test('bites', python, args: [files('bites_test.py'), core_dump, source_root, compile_with],
   env: quiet, suite: 'architecture', timeout: 300)
 
