@@ -332,7 +332,7 @@ class Parsers(unittest.TestCase):
 
     def test_the_readers_pass(self):
         self.assertFalse(list(parsers.problems_in("adapters/places/pod/a.cpp", "parse_json(text)")))
-        self.assertFalse(list(parsers.problems_in("adapters/json/reader.hpp", "json::parse(text)")))
+        self.assertFalse(list(parsers.problems_in("adapters/json/reader.cpp", "json::parse(text)")))
 
 
 class Source(unittest.TestCase):

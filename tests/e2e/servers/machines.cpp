@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <signal.h>
 
+#include <iostream>
 #include <iterator>
 #include <sstream>
 

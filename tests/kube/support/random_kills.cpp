@@ -5,6 +5,7 @@
 #include <cmath>
 #include <condition_variable>
 #include <csignal>
+#include <iostream>
 #include <mutex>
 #include <thread>
 

@@ -1,9 +1,8 @@
-// For code that uses files, clocks and threads.
+// For code that uses files, clocks and threads. <iostream> would put its initializer into the core.
 #include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <future>
-#include <iostream>
 #include <mutex>
 #include <thread>
 #include <tl/expected.hpp>
