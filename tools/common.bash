@@ -10,8 +10,8 @@ cache=${QUORATE_CACHE:-${XDG_CACHE_HOME:-${HOME-}/.cache}/quorate}
 # part of the key.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1
 
-# Lets ccache keep what was compiled with a precompiled header.
-export CCACHE_SLOPPINESS=pch_defines,time_macros
+# Lets ccache keep what was compiled with a precompiled header, and find it under another LANG.
+export CCACHE_SLOPPINESS=pch_defines,time_macros,locale
 
 # One line that names the cause and the next step; the script ends.
 die() {
