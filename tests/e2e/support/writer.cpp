@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "tests/support/environment.hpp"
 #include "tests/support/process.hpp"
 
 namespace quorate::e2e {
@@ -24,6 +25,10 @@ std::string key_of(std::size_t number) { return "/written/" + std::to_string(num
 
 std::string Writer::value_of(std::size_t number) {
     return "value-of-write-number-" + std::to_string(1'000'000 + number);
+}
+
+std::chrono::milliseconds Writer::usual_pause() {
+    return std::chrono::milliseconds(test::variable("QUORATE_LONG").empty() ? 50 : 16);
 }
 
 Writer::Writer(Clients clients, std::chrono::milliseconds pause)

@@ -20,10 +20,11 @@ class Writer {
   public:
     using Clients = std::vector<std::unique_ptr<etcd::Client>>;
 
-    // By default about fifty writes a second, so that some are always in flight, and all can be
-    // read back in a short time.
-    explicit Writer(Clients clients,
-                    std::chrono::milliseconds pause = std::chrono::milliseconds(16));
+    // For about twenty writes a second, and fifty in a long run, where a fault then meets a write
+    // in flight more often. Fifty make a case take a third more processor time.
+    static std::chrono::milliseconds usual_pause();
+
+    explicit Writer(Clients clients, std::chrono::milliseconds pause = usual_pause());
     ~Writer();
 
     // The number of writes that were acknowledged so far.
