@@ -1,5 +1,7 @@
 // The program quorate. Each verb has a file of its own. Results are printed on stdout, errors on
 // stderr, one line each; the exit codes are in tools/cli/exit.hpp.
+#include <absl/synchronization/mutex.h>
+
 #include <cstdlib>
 
 #include "adapters/base/deleted_on_signal.hpp"
@@ -64,6 +66,8 @@ int main(int argc, char** argv) {
     show_transfers();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
+    // Debian builds Abseil with this debugging aid, which records the order of all locks of gRPC.
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     if (kubectl::is_plugins_completion(argv[0])) {
         std::string verb = completion_verb;
         std::vector<char*> words(argv, argv + argc);
