@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <deque>
 #include <stdexcept>
 #include <system_error>
 
@@ -130,13 +131,16 @@ void KineLoad::write(Kine& kine) {
         const auto* found = std::get_if<std::optional<std::string>>(&answer);
         return note(key, value, found != nullptr && *found == value);
     };
+    std::deque<std::string> written;  // without the keys that a closed source refused
     for (int number = 0; !stopping_; ++number) {
         const std::string key = prefix_ + std::to_string(number);
         if (!put(key, "created") || !put(key, "updated")) continue;
-        // An old key, so that it is likely to be in the copy.
-        const std::string old = prefix_ + std::to_string(number / keys_per_deletion);
-        if (number % keys_per_deletion == 0 && expected_.contains(old))
-            deletions_ += note(old, std::nullopt, kine.write(old, "del " + old)) ? 1 : 0;
+        written.push_back(key);
+        if (number % keys_per_deletion != 0) continue;
+        // The oldest key, so that it is likely to be in the copy.
+        const std::string& old = written.front();
+        deletions_ += note(old, std::nullopt, kine.write(old, "del " + old)) ? 1 : 0;
+        written.pop_front();
     }
 }
 
