@@ -250,7 +250,7 @@ std::optional<Finding> of_own_replica(const State& state) {
             return busy("the replica has no data",
                         some_member_serves(facts)
                             ? "adds the replica as a learner (replicas join one at a time)"
-                            : "adds the replica as a learner once the cluster has a quorum");
+                            : "adds the replica as a learner once it reaches a serving member");
         case ReplicaPhase::idle:
             return busy("etcd is stopped", "starts etcd once the cluster is resumed or rebuilt");
         case ReplicaPhase::leaving:

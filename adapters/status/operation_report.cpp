@@ -51,7 +51,7 @@ void describe_rollout(OperationReport& report, const Rollout& rollout, const Fac
         report.step = "goes back to the former configuration: " + report.step;
     if (turn)
         report.waits_for =
-            named({*turn}) + (serves(facts, *turn) ? " to restart" : " to serve again");
+            named({*turn}) + (serves(facts, *turn) ? " to finish its restart" : " to serve again");
     else if (const auto unready = left.empty() ? std::nullopt : unready_replica(facts))
         report.waits_for = named({*unready}) + " to be healthy";
 }

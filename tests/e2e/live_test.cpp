@@ -53,5 +53,28 @@ TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
     cluster().start();
 }
 
+TEST_F(LiveView, OfStatusShowsWhatHappensAndEndsWithoutTheCluster) {
+    form({.replicas = 1, .policy = "parallel", .set = {}});
+    EXPECT_EQ(cluster().command({"status", "--watch"}).status, 2) << "there is no terminal";
+    const auto screen = cluster().layout().root() / "test-watch.log";
+    test::Process watch(
+        on_a_terminal({quorate_binary(), "status", "--watch", "--dir", cluster().layout().root()}),
+        screen);
+    const auto await_shown = [&](const std::string& text) {
+        cluster().await(text, [&] { return text_of(screen).find(text) != std::string::npos; });
+    };
+    await_shown("1 of 1 serves");
+    cluster().kill_etcd(0);
+    await_shown("start etcd on replica 0");
+    for (const pid_t pid : processes_about(cluster().layout().root()))
+        if (pid != watch.pid() &&
+            text_of("/proc/" + std::to_string(pid) + "/cmdline").find("--watch") !=
+                std::string::npos)
+            ::kill(pid, SIGINT);
+    EXPECT_EQ(watch.await_exit(), 0);
+    await_shown("\x1b[?1049l");
+    cluster().await_steady(1);
+}
+
 }  // namespace
 }  // namespace quorate::e2e

@@ -175,7 +175,8 @@ class Program {
             names.push_back(verb.name);
         std::string meant = near_word(word, names);
         if (!meant.empty() && !listed.path.empty()) meant = listed.path + " " + meant;
-        if (listed.path.empty() && guide_.synonyms.contains(word)) meant = guide_.synonyms.at(word);
+        const std::string typed = listed.path.empty() ? word : listed.path + " " + word;
+        if (guide_.synonyms.contains(typed)) meant = guide_.synonyms.at(typed);
         if (listed.path.empty() && guide_.done_elsewhere.contains(word))
             return "unknown command \"" + word + "\"; " + guide_.done_elsewhere.at(word);
         return "unknown command \"" + word + "\"" +

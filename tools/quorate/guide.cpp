@@ -21,7 +21,7 @@ std::vector<std::string> settings() {
 Guide guide_to_quorate() {
     return {
         .purpose = "Runs etcd and keeps it quorate, on one machine or on several. For Kubernetes, "
-                   "see kubectl quorate. The package has its docs in /usr/share/doc/quorate.",
+                   "see kubectl quorate. The docs are in /usr/share/doc/quorate, or in the archive.",
         .groups = {
             {"Start and stop",           {"up", "down", "server", "token"}},
             {"Bring your data",          {"adopt", "migrate"}},
@@ -74,7 +74,11 @@ Guide guide_to_quorate() {
             {"uninstall", "server uninstall"}, {"logs", "log"}, {"health", "status"},
             {"info", "status"}, {"ps", "status"}, {"member", "status"}, {"members", "status"},
             {"doctor", "check"}, {"cancel", "abort"}, {"update", "upgrade"}, {"import", "migrate"},
-            {"settings", "set"}, {"config", "set"}, {"user", "client"}},
+            {"settings", "set"}, {"config", "set"}, {"user", "client"}, {"watch", "status --watch"},
+            {"backup status", "status"}, {"backup list", "snapshot list"},
+            {"backup create", "snapshot create"}, {"backup restore", "restore plan"},
+            {"snapshot save", "snapshot create"}, {"snapshot restore", "restore plan"},
+            {"server status", "status"}},
         .usual_values = {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
             {"upgrade --etcd", releases}, {"up --etcd", releases}},

@@ -60,7 +60,8 @@ class Help(WithPrograms):
         for words, meant in ((["stauts"], "quorate status"), (["stop"], "quorate down"), (["cert"], "quorate certificates"),
                              (["restore", "pln"], "quorate restore plan"), (["help", "sclae"], "quorate scale"),
                              (["restore", "apply", "--tokn=1"], "--token"), (["banana"], None), (["rely"], None),
-                             (["status", "--banana"], None), (["sclae", "--help"], "quorate scale")):
+                             (["status", "--banana"], None), (["sclae", "--help"], "quorate scale"),
+                             (["backup", "status"], "quorate status"), (["backup", "stop"], None)):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])

@@ -57,7 +57,7 @@ TEST_F(OperationStatus, ARolloutShowsItsProgressAndTheWayToCancel) {
     });
     EXPECT_EQ(render_operation(merged()),
               "operation: the title\n"
-              "  restarts replica 1 (1 of 3 done); waits for replica 1 to restart\n"
+              "  restarts replica 1 (1 of 3 done); waits for replica 1 to finish its restart\n"
               "  to cancel: quorate abort --dir D\n");
     for (State& state : agents)
         state.facts.probes[Ordinal{1}].status = {};

@@ -43,6 +43,14 @@ TEST(LiveFrame, EventsAreInTheOrderOfTimeAndRepetitionsShareALine) {
                 ElementsAre(EndsWith(":01 exited (2 times)"), EndsWith(":03 removed")));
 }
 
+TEST(LiveFrame, ARequestThatSeveralAgentsSawIsOneEvent) {
+    incident::Incident seen;
+    for (const char* title : {"from 3 to 5", "from 5 to 3", "from 3 to 5"})
+        for (const std::uint32_t replica : {0U, 1U, 2U})
+            seen.entries.push_back({Instant{}, Ordinal{replica}, incident::Kind::request, title});
+    EXPECT_EQ(events_of(seen).size(), 3U);
+}
+
 TEST(ProgressBar, EstimatesTheRestByThePartThatWasTimed) {
     EXPECT_EQ(
         render_bar("copying", {.done = 50, .total = 200, .timed = 25, .took = seconds(5)}, 80),

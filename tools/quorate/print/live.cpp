@@ -10,7 +10,6 @@
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
@@ -45,7 +44,11 @@ void keep_newest(std::vector<LiveEvent>& events) {
 
 }  // namespace
 
-Live::Live(machine::Layout layout) : layout_(std::move(layout)), events_since_(clock::wall()) {
+Live::Live(machine::Layout layout, std::string hint, std::function<ClusterStatus()> read_status)
+    : layout_(std::move(layout)),
+      hint_(std::move(hint)),
+      read_status_(std::move(read_status)),
+      events_since_(clock::wall()) {
     terminal_ = terminal_at(STDOUT_FILENO).has_value();
     const char* plain = std::getenv("NO_COLOR");  // no-color.org: set and not empty
     colour_ = terminal_ && (plain == nullptr || *plain == '\0');
@@ -125,8 +128,7 @@ std::vector<std::string> Live::event_lines() const {
 }
 
 void Live::draw(const std::string& status) const {
-    const std::string title =
-        "quorate " + layout_.root().string() + "  (Ctrl-C stops, data is kept)";
+    const std::string title = "quorate " + layout_.root().string() + "  (" + hint_ + ")";
     const TerminalSize size = terminal_at(STDOUT_FILENO).value_or(TerminalSize{});
     std::string text = cursor_home;
     // Clears first, because after a full line the cursor is still on its last character.
@@ -144,8 +146,8 @@ void Live::draw_until_ended() {
         if (terminal_) {
             status = is_stopping_
                          ? "stopping the replicas; Ctrl-C again kills them\n"
-                         : render_status(cluster_status(layout_),
-                                         colour_ ? Colour::ansi : Colour::none, {}, Detail::brief);
+                         : render_status(read_status_(), colour_ ? Colour::ansi : Colour::none, {},
+                                         Detail::brief);
             read_journals();
         }
         lock.lock();

@@ -1,10 +1,11 @@
-// The display of `quorate up` while it is attached. On a terminal it shows the members and what has
+// The display of `quorate up` and `status --watch`. On a terminal it shows the members and what has
 // happened to them, redrawn in place; otherwise it prints plain lines: decisions, and what the
 // supervisor did. It asks the agents and reads their journals like any verb, and delays nothing.
 #pragma once
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -15,12 +16,15 @@
 #include "adapters/api/client.hpp"
 #include "adapters/machine/layout.hpp"
 #include "tools/quorate/print/live_frame.hpp"
+#include "tools/quorate/print/status_text.hpp"
 
 namespace quorate::cli {
 
 class Live {
   public:
-    explicit Live(machine::Layout layout);
+    // `hint` says what Ctrl-C does. `read_status` is called on a thread of this object.
+    Live(machine::Layout layout, std::string hint,
+         std::function<agent::ClusterStatus()> read_status);
     Live(const Live&) = delete;
     Live& operator=(const Live&) = delete;
     ~Live();  // ends its threads; the terminal is left as it was
@@ -45,6 +49,8 @@ class Live {
     void draw(const std::string& status) const;
 
     machine::Layout layout_;
+    std::string hint_;
+    std::function<agent::ClusterStatus()> read_status_;
     bool terminal_ = false;
     bool colour_ = false;
     std::mutex mutex_;

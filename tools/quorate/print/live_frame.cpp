@@ -34,8 +34,17 @@ ScreenLines fitted_lines(const std::string& text, std::size_t indent, std::size_
 
 std::vector<LiveEvent> events_of(const incident::Incident& incident) {
     std::vector<LiveEvent> events;
-    for (const incident::Entry& entry : incident.entries)
+    const incident::Entry* last_request = nullptr;
+    for (const incident::Entry& entry : incident.entries) {
+        if (entry.kind == incident::Kind::request) {
+            // Every agent sees a change of the replica count.
+            if (last_request != nullptr && last_request->title == entry.title &&
+                last_request->replica != entry.replica)
+                continue;
+            last_request = &entry;
+        }
         if (entry.kind != incident::Kind::routine) events.push_back({entry.at, entry.title});
+    }
     return events;
 }
 

@@ -353,7 +353,9 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     const std::string verdict = verdict_painted(status, colour) + ": ";
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
     if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
-    return verdict + service_summary(status) + backup_summary(status.backup) + "\n";
+    const char* loss =
+        status.quorum_lost && status.phase != Phase::quorum_lost ? ", the quorum is lost" : "";
+    return verdict + service_summary(status) + loss + backup_summary(status.backup) + "\n";
 }
 
 std::string render_ids(const agent::ClusterStatus& status) {

@@ -88,6 +88,10 @@ void Progress::show_readiness(const ClusterStatus& status) {
 void Progress::show_problems(const ClusterStatus& status) {
     if (clock::since_boot() < quiet_until_) return;
     for (const Finding& one : status.problems) {
+        // The agent of a removed replica stops answering shortly before it ends.
+        if (one.topic == Topic::agent && one.replica && status.desired &&
+            !desired_of(status).includes(*one.replica))
+            continue;
         const std::string line = "waiting: " + agent::headline_of(one) +
                                  (one.topic == Topic::work ? "; Quorate " + one.doing : "");
         if (!shown_.insert(line).second) continue;

@@ -1,10 +1,14 @@
 #include "tools/quorate/remote/local.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <csignal>
 #include <iostream>
 
 #include <nlohmann/json.hpp>
 #include "adapters/base/files.hpp"
+#include "adapters/base/loop.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
@@ -13,6 +17,7 @@
 #include "tools/quorate/checkup/growth.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/print/live.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/logs.hpp"
@@ -35,6 +40,18 @@ Exit print_own_status(const machine::Layout& layout) {
                     layout.root().string() +
                         ": no agent answers; the agents may be busy or still starting");
     std::cout << statuses_text(answers) << std::endl;
+    return Exit::ok;
+}
+
+Exit show_live_view(LocalRemote& remote) {
+    if (!terminal_at(STDOUT_FILENO))
+        return fail(Exit::usage, "--watch: needs a terminal; in a script, use quorate wait");
+    Loop loop;
+    Signals signals(loop, {SIGINT, SIGTERM, SIGHUP});
+    signals.listen([&](int) { loop.stop(); });
+    const Live live(remote.layout(), "Ctrl-C ends only this view",
+                    [&] { return remote.status().value_or(ClusterStatus()); });
+    loop.run();
     return Exit::ok;
 }
 
@@ -109,6 +126,9 @@ class DirectoryLocator final : public Locator {
                 "print each local agent's own status as JSON, without querying other agents");
         format.name = "text";
         add_output(verb, format.name);
+        if (formats == Formats::of_status)
+            verb.add_flag("-w,--watch", format.is_live, "show the live view until Ctrl-C")
+                .excludes({"--output", "--own", "--verbose"});
     }
 
     FoundRemote find() const override {
@@ -162,6 +182,7 @@ Exit LocalRemote::print_status(const OutputFormat& format) {
     if (format.own_status) return print_own_status(layout_);
     const auto seen = status();
     if (!seen) return print_failure(seen.error());
+    if (format.is_live) return show_live_view(*this);
     const auto migration = unfinished_migration(layout_);
     nlohmann::json json = json_of(*seen);
     json.emplace("migration", json_of(migration));

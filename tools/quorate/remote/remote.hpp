@@ -47,6 +47,7 @@ struct OutputFormat {
     std::string name;         // "json", "yaml", "wide"; "text" or empty: for people
     bool own_status = false;  // status --own
     bool is_verbose = false;
+    bool is_live = false;  // status --watch
 };
 
 class Remote {

@@ -138,6 +138,9 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
                   : "during the restore") +
            ". Stop API servers before the restore and start them afterwards: they cache objects in "
            "memory.\n" +
+           (changes ? "To bring back only some keys and keep all others, plan with --key or "
+                      "--prefix.\n"
+                    : "") +
            (apply.empty() ? "" : "To restore it: " + apply + "\n");
 }
 

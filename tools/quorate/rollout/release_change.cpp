@@ -7,6 +7,7 @@
 
 #include "adapters/backup/member.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/print/progress_bar.hpp"
 #include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {
@@ -101,6 +102,11 @@ Result<void> cause_raft_snapshots(Remote& target, const ClusterStatus& status) {
     std::vector<std::future<bool>> all;
     for (int i = 0; i < writers; ++i)
         all.push_back(std::async(std::launch::async, write));
+    ProgressBar bar;
+    for (const std::future<bool>& writer : all)
+        while (writer.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout)
+            bar.show("committing", static_cast<std::uint64_t>(std::min(entries, entries - left)),
+                     static_cast<std::uint64_t>(entries));
     if (std::ranges::count(all, false, &std::future<bool>::get) == 0) return {};
     return unavailable("did not commit an entry; repeat this command", member.origin.member);
 }

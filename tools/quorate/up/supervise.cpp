@@ -11,6 +11,7 @@
 #include "adapters/process/log_file.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/live.hpp"
+#include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -41,7 +42,8 @@ void print_first_commands(const UpPlan& plan) {
 }  // namespace
 
 Exit supervise_attached(const UpPlan& plan) {
-    Live live(plan.layout);
+    Live live(plan.layout, "Ctrl-C stops, data is kept",
+              [&] { return cluster_status(plan.layout); });
     supervise(
         plan, [&](const std::string& line) { live.print_line(line); }, [] {},
         [&] { live.note_stop(); });

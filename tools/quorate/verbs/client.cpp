@@ -234,8 +234,8 @@ Exit list_named_clients(const ClientArguments& arguments) {
     if (!known) warn("the rights are unknown: " + text_of(known.error()));
     if (is_on_server) return Exit::ok;
     for (const auto& [user, left] : rights)
-        warn(user +
-             " is no client of this cluster, but still has its etcd user; to delete that, run " +
+        warn(user + " has an etcd user, but no certificate of this cluster; to issue one, run " +
+             target->command("client add " + user) + "; to delete the user, run " +
              target->command("client remove " + user));
     return Exit::ok;
 }

@@ -6,6 +6,7 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/roster.hpp"
+#include "tools/quorate/server/service.hpp"
 #include "tools/quorate/server/tune.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -105,7 +106,12 @@ void add_service_verbs(const Verb& server) {
     const Verb unit = server.add_verb("unit", "prints the systemd unit that install writes");
     unit.add_option("--dir", arguments->dir, "directory of this server").show_default();
     unit.runs([arguments] {
-        std::cout << unit_text(installed_program(), home_at(arguments->dir).root()) << std::flush;
+        const std::filesystem::path program = installed_program();
+        const std::filesystem::path dir = home_at(arguments->dir).root();
+        std::cout << unit_text(program, dir) << std::flush;
+        for (const auto& path : {program, dir})
+            if (const auto usable = check_service_can_use(path); !usable)
+                warn(text_of(usable.error()));
         return Exit::ok;
     });
 }

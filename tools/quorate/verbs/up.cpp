@@ -88,8 +88,9 @@ void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool 
                      "quorate set and quorate upgrade"
                   << std::endl;
     if (has_new_ca && plan.setup.tls)
-        std::cout << "the CA is new, so every client needs the new certificates in "
-                  << plan.layout.pki().string() << std::endl;
+        std::cout << "the CA is new, so every client needs new certificates: those in "
+                  << plan.layout.pki().string() << ", or its own from quorate client add"
+                  << std::endl;
     if (const auto key = pki::public_signing_key(plan.layout.pki() / pki::signing_key_file);
         has_new_ca && key)
         std::cout << "backups are signed with a new key; keep it for --signed-by: " << *key
