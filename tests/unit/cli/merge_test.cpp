@@ -220,12 +220,12 @@ TEST(Render, BeginsWithHowManyServeAndMayFail) {
     EXPECT_NE(summary().find("none may fail"), std::string::npos) << "it may still vote";
 }
 
-TEST(Render, NamesALostQuorumInTheFirstLineOfAParkedCluster) {
+TEST(Render, NamesAMissingQuorumInTheFirstLineOfAParkedCluster) {
     agent::ClusterStatus status = merge(desired(3), answers(3));
     status.phase = agent::Phase::parked;
     EXPECT_EQ(render_summary(status, Colour::none).find("quorum"), std::string::npos);
     status.quorum_lost = true;
-    EXPECT_NE(render_summary(status, Colour::none).find("the quorum is lost"), std::string::npos);
+    EXPECT_NE(render_summary(status, Colour::none).find("no quorum"), std::string::npos);
 }
 
 TEST(Render, CallsNoClusterWithAProblemHealthy) {

@@ -322,7 +322,8 @@ std::string render_set_aside(const MemberReports& members) {
 std::string render_backup(const agent::ClusterStatus& status) {
     const agent::BackupReport& backup = status.backup;
     const agent::BackupProgress& progress = backup.progress;
-    if (!backup.known) return "backup: unknown; no agent reports it\n";
+    if (!backup.known)
+        return status.phase == Phase::paused ? "" : "backup: unknown; no agent reports it\n";
     if (is_off(backup))
         return "backup: none" + (status.backup_step.empty() ? "" : "; " + status.backup_step) +
                "\n";
@@ -354,7 +355,7 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
     if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
     const char* loss =
-        status.quorum_lost && status.phase != Phase::quorum_lost ? ", the quorum is lost" : "";
+        status.quorum_lost && status.phase != Phase::quorum_lost ? ", no quorum is reachable" : "";
     return verdict + service_summary(status) + loss + backup_summary(status.backup) + "\n";
 }
 
