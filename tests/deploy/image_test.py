@@ -139,11 +139,8 @@ class Image(unittest.TestCase):
             self.assertRegex(read, mark.replace("Flags: ", r"FLAGS_1.*Flags: "))
 
     def test_another_program_is_a_layer_more_under_its_own_name(self):
-        etcd = next(line.partition(" ")[2] for line in subprocess.run(
-            [ROOT / "tools/etcd-versions", "--list"], capture_output=True, text=True, check=True).stdout.splitlines()
-            if line.startswith(ETCD + " "))
         program = self.path / "control-plane"
-        program.symlink_to(etcd)  # linked statically, and called under another name
+        program.symlink_to("/sbin/ldconfig")  # static and position-independent, and called under another name
         self.make("with.tar", "--with", program)
         with tarfile.open(self.path / "with.tar") as archive:
             layers = json.load(archive.extractfile("manifest.json"))[0]["Layers"]
