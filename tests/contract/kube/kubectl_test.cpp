@@ -79,6 +79,17 @@ class KubectlQuorate : public testing::Test {
         ASSERT_TRUE(
             shared_server().client()->create({"v1", "services", space, name}, service, patience));
     }
+    // A kubectl that runs itself with these words before each patch, as another writer would.
+    std::string kubectl_that_first_runs(const std::string& words) {
+        const std::string real = ApiServer::program().parent_path() / "kubectl";
+        std::ofstream(dir / "racing")
+            << "#!/bin/sh\ncase \" $* \" in *' patch '*) " << real << " --kubeconfig "
+            << dir / "admin"
+            << " -n " << space << " " << words << " >/dev/null || exit;; esac\n"
+            << "exec " << real << " \"$@\"\n";
+        fs::permissions(dir / "racing", fs::perms::owner_all);
+        return dir / "racing";
+    }
     void give_the_backup_a_key() {
         make_statefulset("one");
         must_kubectl(
@@ -228,12 +239,36 @@ TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
     const Ran paused = quorate({"status"});
     EXPECT_EQ(paused.status, 0) << "no agent is meant to answer: " << paused.err;
     EXPECT_THAT(paused.out, HasSubstr("paused: members and data are kept"));
+    EXPECT_THAT(paused.out, HasSubstr("kubectl quorate resume"));
     EXPECT_EQ(quorate({"pause", "one"}).status, 0) << "again is no error";
     EXPECT_EQ(quorate({"resume", "one"}).status, 0);
     EXPECT_EQ(statefulset("one")["spec"]["replicas"], 3);
     EXPECT_FALSE(statefulset("one")["metadata"]
                      .value("annotations", Json::object())
                      .contains("quorate/replicas-before-pause"));
+}
+
+TEST_F(KubectlQuorate, PauseAndResumeWorkWhileTheControllerReportsPods) {
+    make_statefulset("one");
+    int pods = 3;
+    for (const char* verb : {"pause", "resume"}) {
+        const std::string racing = kubectl_that_first_runs(
+            R"(patch statefulset one --subresource status -p '{"status":{"replicas":)" +
+            std::to_string(pods--) + "}}'");
+        const Ran ran = quorate({verb, "--kubectl", racing});
+        EXPECT_EQ(ran.status, 0) << ran.err;
+    }
+    EXPECT_EQ(statefulset("one")["status"]["replicas"], 2);
+    EXPECT_EQ(statefulset("one")["spec"]["replicas"], 3);
+}
+
+TEST_F(KubectlQuorate, PauseChangesNothingIfTheReplicaCountHasJustChanged) {
+    make_statefulset("one");
+    const Ran ran = quorate(
+        {"pause", "--kubectl", kubectl_that_first_runs("scale statefulset one --replicas 5")});
+    EXPECT_EQ(ran.status, refused);
+    EXPECT_THAT(ran.err, HasSubstr("was changed meanwhile"));
+    EXPECT_EQ(statefulset("one")["spec"]["replicas"], 5);
 }
 
 TEST_F(KubectlQuorate, WhatWouldLoseItsDataIsNotPaused) {

@@ -127,6 +127,8 @@ Exit KubectlRemote::print_status(const OutputFormat& format) {
                   << (is_wide ? render_ids(seen.status) : "")
                   << render_replicas(seen, width, std::time(nullptr))
                   << render_findings(seen, describe_growth(*this, seen.status)) << std::flush;
+        if (seen.status.phase == agent::Phase::paused)
+            std::cout << "to start it again: " << command("resume") << std::endl;
     }
     const auto answers = [](const kubectl::PodReport& pod) { return pod.silent_because.empty(); };
     // A paused cluster has no pods.

@@ -320,14 +320,24 @@ Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t 
 
 Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
                             const Json& annotations) const {
-    const Json patch = {{"metadata",
-                         {{"resourceVersion", statefulset["metadata"]["resourceVersion"]},
-                          {"annotations", annotations}}},
-                        {"spec", {{"replicas", replicas}}}};
-    const auto text = kubectl({"patch", "statefulset", name_, "--type", "merge", "--patch",
+    Json wanted = statefulset;
+    wanted["spec"]["replicas"] = replicas;
+    wanted["metadata"]["annotations"].merge_patch(annotations);
+    Json patch = Json::diff(statefulset, wanted);
+    // Unlike the resourceVersion, these stay while the controller reports pods that start or end.
+    const Json& before = statefulset["metadata"];
+    for (const std::string field : {"uid", "generation"})
+        patch.insert(
+            patch.begin(),
+            Json{{"op", "test"}, {"path", "/metadata/" + field}, {"value", before[field]}});
+    const auto text = kubectl({"patch", "statefulset", name_, "--type", "json", "--patch",
                                json_line(patch), "--output", "json"});
-    if (!text) return tl::unexpected(text.error());
-    return json_in(*text);
+    if (text) return json_in(*text);
+    // The API server does not say which test has failed.
+    if (const auto now = statefulset_now();
+        now && !now->is_null() && (*now)["metadata"]["generation"] != before["generation"])
+        return refused("its StatefulSet was changed meanwhile; run this command again", name_);
+    return tl::unexpected(text.error());
 }
 
 std::vector<PodReply> Cluster::exec_everywhere(const Words& command) const {

@@ -84,8 +84,8 @@ class Cluster {
                              const std::filesystem::path& file, Span deadline) const;
     // A port of a pod on this machine, as long as the object exists.
     Result<std::unique_ptr<Forward>> forward(const Pod& pod, std::uint16_t port) const;
-    // Sets the number of replicas and these annotations in one step. Refused: the StatefulSet was
-    // changed since `statefulset` was read. Returns it as it is then.
+    // Sets the number of replicas and these annotations in one step. Refused: the spec was
+    // changed since `statefulset` was read. Returns the StatefulSet as it is then.
     Result<Json> scale(const Json& statefulset, std::uint32_t replicas,
                        const Json& annotations) const;
     // The same in all pods in parallel. A pod that cannot be asked has the reason instead.
