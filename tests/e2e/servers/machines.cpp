@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 // As in cluster.cpp, and only those that a test would wait for.
 const Words short_timings{
-    "probe_period=200ms",    "stability_window=1s",  "retry_period=200ms",
+    "probe_period=500ms",    "stability_window=1s",  "retry_period=200ms",
     "catch_up_period=100ms", "quorum_lost_after=5s", "survivors_wait=2s",
     "high_water_period=2s",  "authority_ttl=4s",     "restart_backoff_max=2s"};
 

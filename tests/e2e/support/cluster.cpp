@@ -22,9 +22,11 @@ namespace {
 // machine it may ask three times.
 // `unresponsive_after` keeps its default, or a slow machine would have members replaced that a test
 // expects to stay. A test that waits for the replacement of a silent member sets it.
+// Probes are most of what an idle cluster costs. Agents probe more often by themselves while a
+// member does not serve.
 // clang-format off
 const std::vector<std::string> short_timings = {
-    "probe_period=200ms", "heartbeat_period=5s", "stability_window=1s",
+    "probe_period=500ms", "heartbeat_period=5s", "stability_window=1s",
     "restart_backoff_min=100ms", "restart_backoff_max=2s", "retry_period=200ms",
     "catch_up_period=100ms", "learner_stuck_after=45s", "quorum_lost_after=5s",
     "survivors_wait=2s", "hash_check_period=3s", "high_water_period=2s", "authority_ttl=4s",
