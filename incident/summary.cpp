@@ -134,11 +134,15 @@ std::string deeds_sentence(const Incident& incident) {
          ++entry)
         for (const Issued& issued : entry->commands) {
             if (issued.deed.empty()) continue;
-            const auto same = std::ranges::find(deeds, issued.deed, &Deed::first);
+            // Without its time, a rebuild would read as the answer to the first fault.
+            const std::string deed =
+                issued.deed +
+                (issued.deed.starts_with("rebuilt") ? " at " + time_of(incident, entry->at) : "");
+            const auto same = std::ranges::find(deeds, deed, &Deed::first);
             if (!issued.done)
                 ++open;
             else if (same == deeds.end())
-                deeds.emplace_back(issued.deed, 1);
+                deeds.emplace_back(deed, 1);
             else
                 ++same->second;
         }

@@ -192,7 +192,9 @@ class Program {
         if (!left.empty() && stranger != left.begin() && !listed.verbs.empty())
             return unknown_verb(verb, left.front());
         std::vector<std::string> names;
-        if (stranger != left.end()) {
+        // An option before a missing verb may well be one of that verb.
+        const bool lacks_verb = !listed.runs_alone && !listed.path.empty();
+        if (stranger != left.end() && !lacks_verb) {
             for (const OptionSyntax& option : listed.options)
                 if (!option.is_argument()) names.push_back(option.name);
             const std::string word = stranger->substr(0, stranger->find('='));
@@ -201,8 +203,7 @@ class Program {
         }
         for (const VerbSyntax& below : listed.verbs)
             names.push_back(below.name);
-        if (!listed.runs_alone && !listed.path.empty())
-            return listed.path + " needs one of: " + CLI::detail::join(names, ", ");
+        if (lacks_verb) return listed.path + " needs one of: " + CLI::detail::join(names, ", ");
         if (constexpr std::string_view no_number = "Could not convert: ";
             message.starts_with(no_number))
             return message.substr(no_number.size()) + ": must be a number";

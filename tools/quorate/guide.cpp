@@ -118,7 +118,8 @@ Guide guide_to_plugin() {
             {"backup", "set the Helm values under quorate.backup, or run kubectl quorate snapshot"},
             {"migrate", "a pod does that when it starts; see docs/kubernetes/migrate.md"},
             {"completion", "kubectl's own completion covers this plugin; see docs/reference/commands.md"},
-            {"up", "run helm install"}, {"install", "run helm install"}},
+            {"up", "run helm install"}, {"install", "run helm install"},
+            {"uninstall", "run helm uninstall; for the volumes, see docs/kubernetes/operate.md"}},
         .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
                            "--kubectl", "--request-timeout"}};

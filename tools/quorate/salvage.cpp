@@ -173,7 +173,8 @@ Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
                             target.command("recover plan", " --backup STORE"));
         return fail(Exit::refused,
                     "no source is offered, because " + plan.obstacles.front().subject +
-                        " may have more data; mend that, or choose a source with --use");
+                        " may have more data than could be read; take its next step, or, if that "
+                        "data is gone for good, choose a source with --use");
     });
 }
 

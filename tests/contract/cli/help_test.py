@@ -66,6 +66,9 @@ class Help(WithPrograms):
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
 
+    def test_a_missing_verb_is_named_before_its_options(self):
+        self.assertIn("restore needs one of: plan", self.attempt("kubectl-quorate", "restore", "-n", "db").stderr)
+
     def test_the_reference_in_the_documents_is_current(self):
         for program in PROGRAMS:
             page = f"docs/reference/{program}.md"

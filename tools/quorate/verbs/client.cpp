@@ -84,7 +84,9 @@ Result<void> check_rights(const ClientSession& session, const ClientArguments& a
     if (prefixes.empty() && !arguments.prefix && !arguments.all_keys &&
         std::string_view(program.prefix).empty() &&
         QUORATE_TRY(find_client(*session.clients, arguments.name)))
-        return refused("has no rights in etcd yet; give --prefix or --all-keys", subject);
+        return refused(
+            "has no rights for the time when authentication is on; give --prefix or --all-keys",
+            subject);
     return {};
 }
 
