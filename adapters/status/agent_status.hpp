@@ -108,6 +108,7 @@ struct MemberReport {
     Revision revision = {};
     Term raft_term = {};
     LogIndex raft_index = {};  // 0: etcd does not answer
+    LogIndex raft_applied_index = {};
     Bytes db_size = {};
     Bytes db_size_in_use = {};
     std::string etcd_version = {};

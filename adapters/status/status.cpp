@@ -90,6 +90,7 @@ MemberReport member_report(const State& state, const StatusExtras& extras, Ordin
             .revision = answer.revision,
             .raft_term = answer.term,
             .raft_index = answer.index,
+            .raft_applied_index = answer.applied,
             .db_size = answer.db_size,
             .db_size_in_use = answer.db_size_in_use,
             .etcd_version = answer.answers ? to_text(answer.version) : "",

@@ -215,6 +215,7 @@ struct JsonFields<MemberReport> {
         field("revision", x.revision);
         field("raft_term", x.raft_term);
         field("raft_index", x.raft_index);
+        field("raft_applied_index", x.raft_applied_index);
         field("db_size_bytes", x.db_size);
         field("db_size_in_use_bytes", x.db_size_in_use);
         field("etcd_version", x.etcd_version);

@@ -62,17 +62,20 @@ struct Upgrade : Lifecycle {
         for (int i = 0; i < replicas; ++i)
             EXPECT_TRUE(cluster().set_aside(i).empty()) << i;
     }
+    // As replica 0 knows it, such as "3.6.0". Empty: it does not answer.
+    std::string cluster_version() {
+        const std::filesystem::path pki = cluster().layout().pki();
+        const auto answer = http::fetch(
+            {.url = "https://127.0.0.1:" + std::to_string(cluster().client_port(0)) + "/version",
+             .tls = http::ClientFiles{pki / "ca.crt", pki / "client.crt", pki / "client.key"}},
+            seconds(5));
+        const auto body = nlohmann::json::parse(answer ? answer->body : "", nullptr, false);
+        return body.is_object() ? body.value("etcdcluster", "") : "";
+    }
     // The cluster version rises a few seconds after the last member serves. The db has it.
     void await_agreed(const std::string& minor) {
-        cluster().await("cluster version " + minor, [&] {
-            const std::filesystem::path pki = cluster().layout().pki();
-            const auto answer = http::fetch(
-                {.url =
-                     "https://127.0.0.1:" + std::to_string(cluster().client_port(0)) + "/version",
-                 .tls = http::ClientFiles{pki / "ca.crt", pki / "client.crt", pki / "client.key"}},
-                seconds(5));
-            return answer && answer->body.find("\"etcdcluster\":\"" + minor) != std::string::npos;
-        });
+        cluster().await("cluster version " + minor,
+                        [&] { return cluster_version().starts_with(minor); });
     }
     nlohmann::json await_parked() {
         nlohmann::json parked;
@@ -119,6 +122,37 @@ TEST_F(Upgrade, OneCommandGoesBackFrom36To35RightAfterTheUpgrade) {
     const Ran ran = upgrade(etcd_3_5);
     ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
     expect_all_run(etcd_3_5, ids);
+}
+
+// After a cancellation the member raises its data again, which rare probes are slow to show.
+TEST_F(Upgrade, NoRestartBeginsOnTheStorageVersionOfACancelledDowngrade) {
+    form({.replicas = 1,
+          .set = {"probe_period=10s", "heartbeat_period=20s", "quorum_lost_after=30s"},
+          .etcd = etcd_3_6});
+    const auto ask = [&](etcd::DowngradeAction action) {
+        cluster().await("an answer about the downgrade", [&] {
+            return std::holds_alternative<Done>(
+                cluster().client(0)->downgrade(action, {3, 5, 0}, seconds(10)));
+        });
+    };
+    ask(etcd::DowngradeAction::enable);
+    await_agreed("3.5");
+    cluster().await("converted data", [&] {
+        const auto member = cluster().member(0);
+        return member.is_object() && member["storage_version"] == "3.5";
+    });
+    ask(etcd::DowngradeAction::cancel);
+    await_agreed("3.6");
+    const TempDir scratch;
+    Process command;
+    command.start({quorate_binary(), "upgrade", "--etcd", etcd_release(etcd_3_5)->etcd, "--dir",
+                   cluster().layout().root()},
+                  scratch / "upgrade.log");
+    std::string at_first;
+    cluster().await("the rolling restart", [&] {
+        return cluster().record().operation && !(at_first = cluster_version()).empty();
+    });
+    EXPECT_EQ(at_first, "3.5.0") << text_of(scratch / "upgrade.log");
 }
 
 TEST_F(LongUpgrade, GoesBackFrom37To35AndUpAgain) {

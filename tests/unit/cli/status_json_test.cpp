@@ -45,6 +45,7 @@ MemberReport full_member() {
             .revision = Revision{12},
             .raft_term = Term{13},
             .raft_index = LogIndex{14},
+            .raft_applied_index = LogIndex{13},
             .db_size = Bytes{15},
             .etcd_version = "3.6.4",
             .agent = std::move(own)};

@@ -25,42 +25,62 @@ bool ask(Remote& target, DowngradeAction action, Version to) {
            std::holds_alternative<Done>(member->client->downgrade(action, to, downgrade_deadline));
 }
 
+enum class DowngradeStage {
+    none,     // or no member answers
+    enabled,  // the leader has yet to lower the cluster version
+    lowered,
+};
+
 // Only the refusal of a downgrade that would otherwise be valid shows this. The cluster version is
 // that of the running release, or already the one before it.
-bool downgrade_is_enabled(Remote& target, Version running) {
+DowngradeStage downgrade_stage(Remote& target, Version running) {
     const auto member = target.member(MemberChoice::leader);
-    if (!member) return false;
-    const auto is_in_progress = [&](Version to) {
-        const auto answer =
-            member->client->downgrade(DowngradeAction::validate, to, downgrade_deadline);
+    if (!member) return DowngradeStage::none;
+    const auto is_in_progress_at = [&](Version cluster_version) {
+        const auto answer = member->client->downgrade(
+            DowngradeAction::validate, minor_before(cluster_version), downgrade_deadline);
         const auto* refusal = std::get_if<Refused>(&answer);
         const auto* unclear = std::get_if<Unknown>(&answer);
         const std::string text = refusal ? refusal->text : unclear ? unclear->text : "";
         return text.ends_with("has a downgrade job in progress");
     };
-    return is_in_progress(minor_before(running)) ||
-           is_in_progress(minor_before(minor_before(running)));
+    if (is_in_progress_at(running)) return DowngradeStage::enabled;
+    return is_in_progress_at(minor_before(running)) ? DowngradeStage::lowered
+                                                    : DowngradeStage::none;
 }
 
-bool all_store_for(Remote& target, Version release) {
-    const auto status = target.status();
-    return status && std::ranges::all_of(status->members, [&](const MemberReport& member) {
-               return member.role == agent::Role::none ||
-                      member.storage_version == minor_text(release);
-           });
+// No entry that was committed before this call has a higher index. nullopt: no member answers.
+std::optional<LogIndex> newest_index(Remote& target) {
+    const auto member = target.member(MemberChoice::leader);
+    if (!member || !std::holds_alternative<Done>(member->client->commit_no_op(downgrade_deadline)))
+        return std::nullopt;
+    const MemberStatus status = member->client->status(downgrade_deadline);
+    return status.answers ? std::optional(status.applied) : std::nullopt;
 }
 
-// Right after an upgrade the cluster version has yet to rise. Enabling fails then, and the data
-// looks converted, but will not stay so.
+// Each agent judges its own volume, so it is not enough that one member has applied a change.
+bool await_all_members(Remote& target, Polling& polling,
+                       std::optional<Version> storage_version = std::nullopt) {
+    std::optional<LogIndex> index;
+    return polling.until([&] {
+        if (!index) index = newest_index(target);
+        const auto status = target.status();
+        return index && status && all_members_reached(*status, *index, storage_version);
+    });
+}
+
+// Right after an upgrade the cluster version has yet to rise, and enabling fails. Until the leader
+// has lowered it again, data that looks converted may not have been raised yet.
 Result<void> enable_downgrade(Remote& target, Version to, Span timeout) {
     std::cout << "waiting until every member has converted its data for etcd " << minor_text(to)
               << std::endl;
-    const bool is_converted = Polling(target, timeout).until([&] {
-        if (downgrade_is_enabled(target, minor_after(to))) return all_store_for(target, to);
-        ask(target, DowngradeAction::enable, to);
-        return false;
+    Polling polling(target, timeout);
+    const bool is_lowered = polling.until([&] {
+        const DowngradeStage stage = downgrade_stage(target, minor_after(to));
+        if (stage == DowngradeStage::none) ask(target, DowngradeAction::enable, to);
+        return stage == DowngradeStage::lowered;
     });
-    if (is_converted) return {};
+    if (is_lowered && await_all_members(target, polling, to)) return {};
     cancel_downgrade(target, minor_after(to));
     return unavailable("etcd did not convert its data in time, and no replica was restarted; see " +
                            target.command("log"),
@@ -120,6 +140,15 @@ std::vector<Version> running_releases(const ClusterStatus& status) {
     return releases;
 }
 
+bool all_members_reached(const ClusterStatus& status, LogIndex index,
+                         std::optional<Version> storage_version) {
+    return std::ranges::all_of(status.members, [&](const MemberReport& member) {
+        if (member.role == agent::Role::none) return true;
+        return member.raft_applied_index >= index &&
+               (!storage_version || member.storage_version == minor_text(*storage_version));
+    });
+}
+
 Result<void> prepare_first_step(Remote& target, const ClusterStatus& status,
                                 const UpgradePath& path, Span timeout) {
     const std::vector<Version> running = running_releases(status);
@@ -135,12 +164,17 @@ Result<void> prepare_first_step(Remote& target, const ClusterStatus& status,
     const Version from = minor_of(oldest);
     if (from != minor_of(newest) || from < Version{3, 5, 0}) return {};
     QUORATE_TRY(await_cluster_version(target, from, timeout));
-    return from < to && to == Version{3, 7, 0} ? cause_raft_snapshots(target, status)
-                                               : Result<void>();
+    if (from == to) return {};
+    if (to == Version{3, 7, 0}) QUORATE_TRY(cause_raft_snapshots(target, status));
+    Polling polling(target, timeout);
+    if (await_all_members(target, polling)) return {};
+    return unavailable("a member has not caught up in time, and no replica was restarted; see " +
+                           target.command("status"),
+                       "upgrade to " + minor_text(to));
 }
 
 void cancel_downgrade(Remote& target, Version running) {
-    if (downgrade_is_enabled(target, running) &&
+    if (downgrade_stage(target, running) != DowngradeStage::none &&
         ask(target, DowngradeAction::cancel, minor_of(running)))
         std::cout << "cancelled etcd's unfinished downgrade" << std::endl;
 }

@@ -2,6 +2,7 @@
 // key or stops a member, and each agent still checks its own volume (core/rules/version_gate.hpp).
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "core/rules/version_gate.hpp"
@@ -11,6 +12,11 @@ namespace quorate::cli {
 
 // The releases of the members that answer.
 std::vector<Version> running_releases(const ClusterStatus& status);
+
+// Whether every member had applied the entry `index` at its last probe, and then had this storage
+// version. A probe may be seconds old; the index shows that it is not from before a change.
+bool all_members_reached(const ClusterStatus& status, LogIndex index,
+                         std::optional<Version> storage_version);
 
 // Prepares the first step of this path, and prints what it does. `timeout` is for each wait.
 // Refused: that step is one of several or goes back, and not every replica serves.
