@@ -117,12 +117,14 @@ bool is_server_of_cluster(const peer::Shown& shown) {
 
 DoorClient::DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer)
     : pem_(certificate_files(layout, self), peer::End::client),
-      judge_{[peer](const peer::Shown& shown) {
+      judge_{[this, peer](const peer::Shown& shown) {
+          if (shown.distrust) doubt_ = shown.distrust->doubt;
           return is_server_of_cluster(shown) && (!peer || peer::agent_named(shown.names) == peer);
       }} {}
 
 Result<std::string> DoorClient::post(const DoorUrl& door, std::string_view path, std::string body,
                                      Span deadline, std::size_t answer_max) {
+    doubt_.reset();
     // An open connection still uses the old files.
     if (QUORATE_TRY(pem_.refresh())) http_ = http::Client();
     const std::string url = url_of(door.host, door.port);
@@ -130,6 +132,12 @@ Result<std::string> DoorClient::post(const DoorUrl& door, std::string_view path,
     request.secure = [this](ssl_ctx_st* context) { equip(context, pem_.get(), judge_); };
     request.body_max = answer_max;
     return answer_in(http_.fetch(request, deadline), url);
+}
+
+std::string describe_certificate(peer::Doubt doubt) {
+    return doubt == peer::Doubt::expired
+               ? "answers with a certificate that is not valid by this machine's clock"
+               : "answers with a certificate of another CA";
 }
 
 Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,

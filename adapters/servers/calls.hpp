@@ -73,16 +73,24 @@ class DoorClient {
   public:
     // `peer`: the replica that must answer; absent: any server of the cluster may.
     DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer);
+    DoorClient(const DoorClient&) = delete;
+    DoorClient& operator=(const DoorClient&) = delete;
 
     // Unavailable also: another machine is at that address.
     Result<std::string> post(const DoorUrl& door, std::string_view path, std::string body,
                              Span deadline, std::size_t answer_max = packet_size_max);
+    // Set if a machine answered the last call, but with a certificate that is not trusted here.
+    std::optional<peer::Doubt> doubt() const { return doubt_; }
 
   private:
+    std::optional<peer::Doubt> doubt_;
     peer::CurrentPem pem_;
     const peer::Judge judge_;
     http::Client http_;
 };
+
+// Completes "the server at ADDRESS ...", for a result of DoorClient::doubt().
+std::string describe_certificate(peer::Doubt doubt);
 
 // For a machine that has no certificate yet. `cas`: PEM; empty: any machine may answer.
 Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,

@@ -172,7 +172,11 @@ void Replication::send(Ordinal to) {
                 door = DoorUrl{*known, Ports(options_.port_base).door}] {
         return std::function<void()>(
             [this, to, door, answer = client->post(door, letter_path, bytes, letter_deadline)] {
-                outboxes_.at(to).is_under_way = false;
+                Outbox& used = outboxes_.at(to);
+                used.is_under_way = false;
+                if (const auto doubt = used.client->doubt())
+                    hooks_.warn("the server at " + door.host + " " + describe_certificate(*doubt) +
+                                "; see quorate status");
                 take_receipt(answer, door.host);
                 send(to);
             });

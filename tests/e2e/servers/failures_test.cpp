@@ -229,6 +229,39 @@ TEST_F(LongFailingServers, ReplaceTheMemberOfADiskThatWentBack) {
     expect_no_write_lost();
 }
 
+TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersWithANewerCa) {
+    form(3);
+    writer().stop();
+    Machine& c = at('c');
+    c.power_off();
+    copy_disk(c.dir(), copy_of('c'));
+    c.start();
+    await_steady("abc");
+    at('a').must({"certificates", "rotate", "--ca"});
+    at('a').must({"certificates", "rotate", "--ca", "--finish"});
+    c.power_off();
+    copy_disk(copy_of('c'), c.dir());
+    c.start();
+    c.await_line("waits for a majority");
+    const std::string cause = " answers with a certificate of another CA";
+    c.await_line(cause);
+    for (const Words& command : {Words{"status"}, Words{"recover", "plan"}}) {
+        const Ran ran = c.quorate(command);
+        EXPECT_NE((ran.out + ran.err).find("server leave --alone"), std::string::npos) << ran.err;
+        EXPECT_EQ((ran.out + ran.err).find("give-up"), std::string::npos) << ran.out << ran.err;
+    }
+    await("the cause in the status of another server", [&] {
+        return at('a').quorate({"status"}).out.find(c.address() + cause) != std::string::npos;
+    });
+
+    c.must({"server", "leave", "--alone"});
+    Words again = invitation(at('a'));
+    again.push_back("--start-over");
+    c.start(again);
+    c.await_line(" serves: ");
+    await_steady("abc");
+}
+
 TEST_F(LongFailingServers, StaySplitFromACopyOfTheFounderFromWhenItWasAlone) {
     Machine& a = add_machine();
     found(a);

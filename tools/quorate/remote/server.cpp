@@ -65,7 +65,16 @@ bool is_reached(const consensus::ServerView& view, Ordinal replica) {
     return std::ranges::count(view.answering, replica) > 0;
 }
 
-void name_silent_server(Finding& problem, const consensus::ServerView& view) {
+using Doubts = std::map<Ordinal, peer::Doubt>;
+
+std::string describe_doubt(const consensus::ServerView& view, Ordinal replica, peer::Doubt doubt) {
+    const std::string* address = view.addresses.find(replica);
+    return "server " + servers::names_of_servers(*view.state, {replica}) +
+           (address == nullptr ? "" : " at " + *address) + " " +
+           servers::describe_certificate(doubt);
+}
+
+void name_silent_server(Finding& problem, const consensus::ServerView& view, const Doubts& doubts) {
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
     if (problem.topic != Topic::agent || server == nullptr) return;
@@ -74,10 +83,15 @@ void name_silent_server(Finding& problem, const consensus::ServerView& view) {
         if (!view.is_confirmed) problem.doing = "starts it once a majority of the servers answers";
         return;
     }
+    problem.doing = "keeps calling it";
+    if (const auto doubt = doubts.find(replica); doubt != doubts.end()) {
+        problem.what = describe_doubt(view, replica, doubt->second);
+        problem.next_step = {"run quorate status on that server"};
+        return;
+    }
     const std::string* address = view.addresses.find(replica);
     problem.what = "server " + server->name + " does not answer" +
                    (address == nullptr ? "" : " at " + *address);
-    problem.doing = "keeps calling it";
     problem.next_step = {"start it, or repair its network"};
     if (!view.missing.empty()) return;
     problem.next_step.advice += "; if it is lost for good";
@@ -85,7 +99,7 @@ void name_silent_server(Finding& problem, const consensus::ServerView& view) {
 }
 
 // The last problem is the one to deal with first.
-std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
+std::optional<Finding> problem_of_servers(const consensus::ServerView& view, const Doubts& doubts) {
     const StepAction leave_alone = agent::verb_action({"server", "leave", "--alone"});
     if (!view.original_at.empty())
         return Finding{Topic::quorum,
@@ -106,6 +120,21 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view) {
                         "then join again",
                         leave_alone}};
     if (view.missing.empty()) return std::nullopt;
+    // A server that answers is not lost, and may have a majority: it must not be given up.
+    for (const Ordinal replica : view.missing)
+        if (const auto doubt = doubts.find(replica); doubt != doubts.end())
+            return Finding{
+                Topic::quorum,
+                {},
+                {},
+                describe_doubt(view, replica, doubt->second),
+                "keeps all data, and starts no etcd here",
+                doubt->second == peer::Doubt::expired
+                    ? NextStep{"correct the clock here, or run quorate status on that server"}
+                    : NextStep{
+                          "run quorate status there. If your cluster serves, this disk is from "
+                          "before a rotation of the CA: run this, and then join again",
+                          leave_alone}};
     return Finding{
         Topic::quorum,
         {},
@@ -169,6 +198,13 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
 }
 
 }  // namespace
+
+Doubts ServerRemote::doubts() const {
+    Doubts all;
+    for (const auto& [replica, door] : doors_)
+        if (const auto doubt = door->doubt()) all[replica] = *doubt;
+    return all;
+}
 
 // Clients that read the member list, such as Patroni without use_proxies, go to the wrong address.
 void ServerRemote::add_former_addresses(ClusterStatus& status) const {
@@ -260,13 +296,13 @@ Result<ClusterStatus> ServerRemote::status() {
             address == nullptr ? "" : servers::url_of(*address, local_.options.port_base);
     }
     for (Finding& one : status.problems)
-        name_silent_server(one, *view);
+        name_silent_server(one, *view, doubts());
     if (local_.options.is_adopted)
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else
         add_former_addresses(status);
     auto problem = problem_of_own_network(*view, status);
-    if (!problem) problem = problem_of_servers(*view);
+    if (!problem) problem = problem_of_servers(*view, doubts());
     if (problem) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
@@ -290,8 +326,11 @@ Result<std::string> ServerRemote::cancel(Ordinal agent, OperationId operation) c
 }
 
 Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
-    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view)) {
-        const Finding problem = *problem_of_servers(*view);
+    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view, {})) {
+        // Other threads may be using the doors of this object.
+        ServerRemote caller(layout());
+        caller.ask_agents();
+        const Finding problem = *problem_of_servers(*view, caller.doubts());
         return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
     }
     if (is_here(agent)) return MachineRemote::recovery_plan(agent);

@@ -34,6 +34,8 @@ class ServerRemote final : public MachineRemote {
 
   private:
     void add_former_addresses(ClusterStatus& status) const;
+    // The servers whose certificates were not trusted at the last call.
+    std::map<Ordinal, peer::Doubt> doubts() const;
 
     const servers::LocalServer local_;
     std::map<Ordinal, std::unique_ptr<servers::DoorClient>> doors_;
