@@ -23,7 +23,8 @@ type Period struct {
 
 // The errors of a request that a member had when it stopped.
 var cutByStop = regexp.MustCompile(
-	`missing HTTP content-type|EOF|connection reset|closed the stream|server stopped|code = Canceled`)
+	`missing HTTP content-type|EOF|connection reset|closed the stream|server stopped|raft: stopped|` +
+		`code = Canceled`)
 
 func (p Period) contains(moment time.Duration) bool { return p.from <= moment && moment <= p.to }
 

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"math/rand"
 	"os"
 	"os/exec"
@@ -85,10 +86,19 @@ func (r *Round) inject(action string, ordinal int, random *rand.Rand) {
 	}
 }
 
-// compact stays behind what the watches have seen, so that the log remains complete.
+// compact stays behind what the watches have seen and the backup has read, so that both remain
+// complete.
 func (r *Round) compact() {
-	revision := r.history.watched.Load() - 100
+	var status struct {
+		Backup struct {
+			WrittenRevision int64 `json:"written_revision"`
+		}
+	}
+	output, _ := r.cluster.run(commandTime, "status", "--output", "json")
+	_ = json.NewDecoder(strings.NewReader(output)).Decode(&status)
+	revision := min(r.history.watched.Load()-100, status.Backup.WrittenRevision)
 	if revision <= 0 {
+		r.log("  compact is skipped: the watches or the backup have no revision yet")
 		return
 	}
 	r.history.update(func() { r.history.Compacted = max(r.history.Compacted, revision) })

@@ -148,7 +148,7 @@ func (r *Round) play(plan []string, random *rand.Rand) {
 func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, steady bool) {
 	rollsBack := func(s Step) bool { return s.has("roll-back") }
 	for i, step := range steps {
-		// A copy is one or two steps old when it is rolled back to.
+		// A copy is kept until it is rolled back to, so it may be many steps old.
 		if slices.ContainsFunc(steps[i:min(len(steps), i+2)], rollsBack) {
 			r.copyVolumes()
 			if !r.settle("copying the volumes") {
@@ -160,6 +160,10 @@ func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, st
 			etcdCutsRequests: step.stopsMembers(r.size) && r.runsEtcd("3.4")}
 		steady = r.playStep(step, rand.New(rand.NewSource(random.Int63())))
 		period.to = r.history.now()
+		// A server whose disk has the former CA needs a person (docs/servers/failures.md).
+		if r.options.servers && step.has("rotate-ca") {
+			r.copies.Clear()
+		}
 		period.faultsFollow = i+1 < len(steps) && !steps[i+1].mustGoUnnoticed(r.size) ||
 			slices.ContainsFunc(steps[i+1:min(len(steps), i+3)], rollsBack)
 		periods = append(periods, period)
