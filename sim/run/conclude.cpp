@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/consensus/roster.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/findings.hpp"
 #include "core/parked.hpp"
 #include "core/rules/quorum.hpp"
@@ -22,7 +23,7 @@ Span bound_of(const Policy& policy) {
 Span hold_window(const Policy& policy) { return policy.hash_check_period * 3 + seconds(10); }
 
 // The cluster is steady for the whole window, and no destructive command is given in it.
-bool settles(World& world, Span bound) {
+bool settles_within(World& world, Span bound) {
     const Instant end = world.kernel.now + bound;
     while (world.kernel.now < end) {
         world.run_for(seconds(1));
@@ -33,6 +34,30 @@ bool settles(World& world, Span bound) {
         if (world.steady() && world.destructive_commands == destroyed) return true;
     }
     return false;
+}
+
+// Large databases are compared rarely, so a difference may outlast the bound before any agent can
+// know of it; S14 limits that time. nullopt: the cluster waits for no such comparison.
+std::optional<Span> time_to_rare_comparison(const World& world) {
+    const auto leader = world.cluster.able_leader();
+    if (!leader || world.parked()) return std::nullopt;
+    bool differs = false;
+    Bytes largest;
+    for (const View& view : world.cluster.process(*leader).conf) {
+        if (view.learner || !world.cluster.serves(view.ordinal)) continue;
+        differs = differs || world.content_differs(*leader, view.ordinal);
+        largest = std::max(largest, Bytes{world.cluster.data(view.ordinal)->file_mib << 20});
+    }
+    const Policy& policy = world.config.policy;
+    const Span period = comparison_period(policy, largest);
+    return differs && period > policy.hash_check_period ? std::optional(period) : std::nullopt;
+}
+
+bool settles(World& world, Span bound) {
+    if (settles_within(world, bound)) return true;
+    if (!world.oracles.found().empty()) return false;
+    const auto more = time_to_rare_comparison(world);
+    return more && settles_within(world, *more + bound);
 }
 
 // A survivor beyond the desired replicas has no pod. The operator first brings it back and then
