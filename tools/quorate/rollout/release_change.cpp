@@ -16,6 +16,8 @@ namespace {
 using etcd::DowngradeAction;
 
 constexpr Span downgrade_deadline = seconds(10);
+// Members that have caught up show it only at their next probe, however short the timeout is.
+constexpr Span catch_up_timeout_min = seconds(30);
 
 Version minor_before(Version version) { return {version.major, version.minor - 1, 0}; }
 
@@ -166,7 +168,7 @@ Result<void> prepare_first_step(Remote& target, const ClusterStatus& status,
     QUORATE_TRY(await_cluster_version(target, from, timeout));
     if (from == to) return {};
     if (to == Version{3, 7, 0}) QUORATE_TRY(cause_raft_snapshots(target, status));
-    Polling polling(target, timeout);
+    Polling polling(target, std::max(timeout, catch_up_timeout_min));
     if (await_all_members(target, polling)) return {};
     return unavailable("a member has not caught up in time, and no replica was restarted; see " +
                            target.command("status"),
