@@ -178,6 +178,7 @@ TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersThatServe) {
         return said.find("cannot reach server a, which serves") != std::string::npos;
     });
     EXPECT_EQ(said.find("give-up"), std::string::npos) << said;
+    expect_one_line(at('c').quorate({"server", "give-up", "a", "b"}), 5, {"which serves"});
 }
 
 TEST_F(LongFailingServers, JoinAgainWithANewDisk) {
@@ -250,6 +251,7 @@ TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersWithANewerCa) {
         EXPECT_NE((ran.out + ran.err).find("server leave --alone"), std::string::npos) << ran.err;
         EXPECT_EQ((ran.out + ran.err).find("give-up"), std::string::npos) << ran.out << ran.err;
     }
+    expect_one_line(c.quorate({"server", "give-up", "a", "b"}), 5, {cause});
     await("the cause in the status of another server", [&] {
         return at('a').quorate({"status"}).out.find(c.address() + cause) != std::string::npos;
     });

@@ -315,6 +315,15 @@ Result<ClusterStatus> ServerRemote::status() {
     return status;
 }
 
+std::optional<std::string> ServerRemote::sign_of_life(const consensus::ServerView& view) {
+    if (const auto seen = status())
+        if (const auto problem = problem_of_own_network(view, *seen)) return problem->what;
+    for (const auto& [replica, doubt] : doubts())
+        if (std::ranges::count(view.missing, replica) > 0)
+            return describe_doubt(view, replica, doubt);
+    return std::nullopt;
+}
+
 Result<std::string> ServerRemote::request(Ordinal agent, const std::string& operation) const {
     if (is_here(agent)) return MachineRemote::request(agent, operation);
     return post(agent, servers::request_path, operation, request_deadline);

@@ -27,6 +27,9 @@ class ServerRemote final : public MachineRemote {
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     std::unique_ptr<Logs> logs() const override;
 
+    // Says what shows that one of the servers that the view lists as missing still runs.
+    std::optional<std::string> sign_of_life(const consensus::ServerView& view);
+
     // To the server of another replica. Several threads may call, each for its own replica.
     Result<std::string> post(Ordinal replica, std::string_view path, std::string body,
                              Span deadline,
