@@ -124,6 +124,22 @@ TEST_F(Death, SupervisorAndAllKilledThenUpAgain) {
     expect_same_members(ids);
 }
 
+TEST_F(Death, UpEndsWithTheLastEtcdOfADirectoryThatWasDeleted) {
+    Cluster deleted({.replicas = 1, .set = {}});
+    deleted.await_steady(1);
+    const pid_t agent = deleted.agent_pid(0);
+    const pid_t etcd = deleted.etcd_pid(0);
+    const std::filesystem::path root = deleted.layout().root();
+    std::error_code error;
+    // The agent may write a file meanwhile.
+    deleted.await("the deletion", [&] {
+        std::filesystem::remove_all(root, error);
+        return !error;
+    });
+    ::kill(etcd, SIGKILL);
+    deleted.await("the end of all", [&] { return !alive(agent) && processes_about(root).empty(); });
+}
+
 TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {
     form(impatient());
     const int ordinal = cluster().leader();

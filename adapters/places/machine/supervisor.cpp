@@ -143,6 +143,13 @@ void Supervisor::take_signals() {
     }
 }
 
+// `quorate down` finds this process by a file, and so could no longer end it.
+void Supervisor::end_if_deleted() {
+    if (stops_ > 0 || !hooks_.is_deleted()) return;
+    hooks_.print_line(layout_.root().string() + " was deleted, and no etcd is left; stopping");
+    stops_ = 2;
+}
+
 void Supervisor::reap() {
     for (;;) {
         int status = 0;
@@ -306,8 +313,8 @@ void Supervisor::kill_overdue() {
         }
         slot.killed = true;
         ::kill(slot.pid, SIGKILL);
-        hooks_.print_line("replica " + std::to_string(i) + ": killing the agent because " +
-                          (stops_ > 1 ? "of a second signal" : "the grace period has expired"));
+        hooks_.print_line("replica " + std::to_string(i) + ": killing the agent" +
+                          (stops_ > 1 ? "" : " because the grace period has expired"));
     }
 }
 
@@ -414,6 +421,7 @@ void Supervisor::run() {
     while (true) {
         read_desired();
         take_signals();
+        end_if_deleted();
         reap();
         reconcile();
         if (stops_ > 0 && all_gone() && migration_.pid == 0) break;

@@ -42,13 +42,15 @@ class Supervisor {
         std::function<void(const std::string& line)> print_line;  // what it did, in a line
         // Clients are now to use so many replicas, from 0 on. A new one counts once it is a voter.
         std::function<void(std::uint32_t replicas)> endpoints_changed;
-        std::function<void()> started;   // the first agents are there
-        std::function<void()> stopping;  // a signal has asked for the end
+        std::function<void()> started;     // the first agents are there
+        std::function<void()> stopping;    // a signal has asked for the end
+        std::function<bool()> is_deleted;  // neither the cluster's files nor an etcd are left
     };
 
     Supervisor(Layout layout, Setup setup, Hooks hooks);
 
-    // Runs until SIGTERM or SIGINT has arrived and all agents have ended.
+    // Runs until SIGTERM or SIGINT has arrived, or the cluster is deleted, and all agents have
+    // ended.
     void run();
 
   private:
@@ -71,6 +73,7 @@ class Supervisor {
     void read_desired();
     void read_settings();
     void take_signals();
+    void end_if_deleted();
     void reap();
     void ended(std::uint32_t ordinal, int status);
     void reconcile();

@@ -101,12 +101,23 @@ Result<void> check_directory(const machine::Layout& layout, bool ports_are_named
             path == backup_settings_file(layout).parent_path() || path.extension() == ".log" ||
             is_made_for_a_replica(layout, path))
             continue;
-        return refused(
-            "holds " + name +
-                ", which does not belong to Quorate; choose an empty or new directory with --dir",
-            dir);
+        const bool is_rest = name.starts_with("replica-") && present(path / "journal");
+        return refused("holds " + name +
+                           (is_rest ? ", which is left of a cluster that was deleted"
+                                    : ", which does not belong to Quorate") +
+                           "; choose an empty or new directory with --dir",
+                       dir);
     }
     return {};
+}
+
+bool is_nothing_left(const machine::Layout& layout, const machine::Setup& setup) {
+    if (present(layout.cluster()) || holds_volumes(layout)) return false;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        if (const auto holder = holder_of_port(machine::ports_of(setup.port_base, replica).client);
+            holder && !holder->is_connection)
+            return false;
+    return true;
 }
 
 Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal, PortClaims* claims) {

@@ -18,6 +18,10 @@ Result<void> check_port_base(std::int64_t base);
 // it. `ports_are_named`: on the command line, for volumes that do not record them.
 Result<void> check_directory(const machine::Layout& layout, bool ports_are_named);
 
+// Whether the directory has neither the cluster's files nor a volume, and nothing listens on a
+// client port. An etcd that still runs may hold the last copy of the data.
+bool is_nothing_left(const machine::Layout& layout, const machine::Setup& setup);
+
 // The ports of one replica are free. With `claims`, they are claimed too.
 Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal,
                             PortClaims* claims = nullptr);

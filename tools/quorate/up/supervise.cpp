@@ -1,9 +1,11 @@
 #include "tools/quorate/up/supervise.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <functional>
 #include <iostream>
+#include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/client_env.hpp"
@@ -12,12 +14,20 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/up/checks.hpp"
 
 namespace quorate::cli {
 namespace {
 
 void supervise(const UpPlan& plan, const std::function<void(const std::string&)>& print_line,
                const std::function<void()>& started, const std::function<void()>& stopping) {
+    // A folder that was only moved or unmounted may come back, and still has its links.
+    const FileDescriptor folder(::open(plan.layout.cluster().c_str(), O_PATH | O_CLOEXEC));
+    const auto is_deleted = [&] {
+        struct stat status {};
+        return ::fstat(folder.get(), &status) == 0 && status.st_nlink == 0 &&
+               is_nothing_left(plan.layout, plan.setup);
+    };
     machine::Supervisor supervisor(plan.layout, plan.setup,
                                    {print_line,
                                     [&](std::uint32_t replicas) {
@@ -25,7 +35,7 @@ void supervise(const UpPlan& plan, const std::function<void(const std::string&)>
                                             write_client_env(plan.layout, plan.setup, replicas);
                                         if (!done) print_line(text_of(done.error()));
                                     },
-                                    started, stopping});
+                                    started, stopping, is_deleted});
     supervisor.run();
 }
 
