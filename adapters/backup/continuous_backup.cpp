@@ -41,7 +41,7 @@ ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool&
       drill_(drill),
       report_(report),
       stop_requested_(stop_requested),
-      former_(spool.noted()) {}
+      former_(spool.noted_for(options_.store)) {}
 
 void ContinuousBackup::back_up() {
     BackupRunSettings settings = options_.rules;
@@ -106,8 +106,7 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
             return resume();
         case BackupTask::switch_chain:
             follow(std::exchange(next_tail_, nullptr));
-            if (!options_.rules.snapshots_only)
-                spool_.note(tail_->position(report_.stored_until()));
+            if (!options_.rules.snapshots_only) note_position();
             return BackupOutcome::done;
         case BackupTask::leave:
             tail_.reset();
@@ -215,10 +214,16 @@ BackupOutcome ContinuousBackup::confirm(const MemberStatus& status, bool was_cut
     return BackupOutcome::unconfirmed;
 }
 
+void ContinuousBackup::note_position() const {
+    Position position = tail_->position(report_.stored_until());
+    position.store = options_.store;
+    spool_.note(position);
+}
+
 BackupOutcome ContinuousBackup::write_spool() {
     const auto files = spool_.open();
     if (!files || !tail_->write(**files)) return BackupOutcome::failed;  // the store is tried next
-    spool_.note(tail_->position(report_.stored_until()));
+    note_position();
     return BackupOutcome::done;
 }
 
@@ -227,7 +232,7 @@ BackupOutcome ContinuousBackup::write_store() {
     if (!size) return report_.failed(BackupTask::write_store, size.error());
     report_.progress.stored_bytes += *size;
     stored_ = tail_->written();
-    spool_.note(tail_->position(report_.stored_until()));
+    note_position();
     return BackupOutcome::done;
 }
 

@@ -66,6 +66,7 @@ class ContinuousBackup final : public BackupPorts {
     BackupOutcome connect();
     BackupOutcome read_member();
     BackupOutcome confirm(const MemberStatus& status, bool was_cut_short);
+    void note_position() const;
     BackupOutcome write_spool();
     BackupOutcome write_store();
     BackupOutcome compare();

@@ -192,7 +192,8 @@ void Spool::note(const Position& position) const {
     const nlohmann::json json = {{"snapshot", to_json(position.snapshot)},
                                  {"revision", position.reached.value},
                                  {"last", position.last},
-                                 {"stored_until_us", position.stored_until.us}};
+                                 {"stored_until_us", position.stored_until.us},
+                                 {"store", position.store}};
     auto file = FileWriter::create(position_, position_.string() + ".new");
     if (file && (*file)->write(json.dump()))
         static_cast<void>((*file)->finish_unsynced().has_value());
@@ -206,10 +207,15 @@ std::optional<Position> Spool::noted() const {
         const auto snapshot = parse_manifest(json.at("snapshot"), position_);
         if (!snapshot) return std::nullopt;
         return Position{*snapshot, Revision{json.at("revision")}, json.at("last"),
-                        Instant{json.at("stored_until_us")}};
+                        Instant{json.at("stored_until_us")}, json.value("store", "")};
     } catch (const nlohmann::json::exception&) {
         return std::nullopt;
     }
+}
+
+std::optional<Position> Spool::noted_for(const std::string& store) const {
+    auto position = noted();
+    return position && position->store == store ? position : std::nullopt;
 }
 
 }  // namespace quorate::backup

@@ -51,6 +51,8 @@ class Spool {
     // Where the next program goes on; nullopt: unknown.
     void note(const Position& position) const;
     std::optional<Position> noted() const;
+    // The same, unless it is of another store, and so says nothing of what this one has.
+    std::optional<Position> noted_for(const std::string& store) const;
 
   private:
     std::filesystem::path pieces_;

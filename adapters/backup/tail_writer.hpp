@@ -26,8 +26,9 @@ namespace quorate::backup {
 struct Position {
     Manifest snapshot;
     Revision reached;
-    std::string last;      // the digest of LastRevision
-    Instant stored_until;  // the store has all changes before it
+    std::string last;        // the digest of LastRevision
+    Instant stored_until;    // the store has all changes before it
+    std::string store = {};  // as the backup's settings name it
 };
 
 class TailWriter {

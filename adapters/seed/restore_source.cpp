@@ -305,7 +305,8 @@ Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Lis
     return point;
 }
 
-Result<void> check_new_cluster_beside(const std::string& place, const std::string& next_step) {
+Result<void> check_new_cluster_beside(const std::string& place, const std::string& next_step,
+                                      const std::optional<Lineage>& own) {
     const auto store = store::open_store(place);
     const auto listed = store ? backup::list_snapshots(**store) : tl::unexpected(store.error());
     if (!listed)
@@ -313,6 +314,8 @@ Result<void> check_new_cluster_beside(const std::string& place, const std::strin
             "cannot be listed, so it may hold a backup that this new cluster should get (" +
                 text_of(listed.error()) + "); " + next_step,
             place);
+    for (const backup::Manifest& one : listed->snapshots)
+        if (own && one.origin.lineage == own) return {};
     const auto others = clusters_with_data(backup::stored_backups(*listed));
     if (others.empty()) return {};
     return refused("already has the backup of " +

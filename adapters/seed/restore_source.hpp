@@ -68,8 +68,10 @@ Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Lis
 
 // A new, empty cluster is about to use this store for its backups. Refused: the store holds the
 // data of another cluster, which this one may be meant to get, or it cannot be listed; the message
-// lists the candidates and ends with `next_step`.
-Result<void> check_new_cluster_beside(const std::string& store, const std::string& next_step);
+// lists the candidates and ends with `next_step`. A store that has a backup of the lineage `own` is
+// accepted.
+Result<void> check_new_cluster_beside(const std::string& store, const std::string& next_step,
+                                      const std::optional<Lineage>& own = {});
 
 // The size of its database. Refused: there is no such snapshot, or a person must choose.
 Result<Bytes> check_source(const RestoreSource& source, const Warn& warn);

@@ -66,6 +66,32 @@ TEST_F(BackupOfCluster, IsTurnedOnChangedAndOffWhileEtcdRunsOn) {
     EXPECT_EQ(cluster.etcd_pid(0), etcd);
 }
 
+TEST_F(BackupOfCluster, ANewStoreThatIsAwayIsNotSaidToHaveTheFormerBackup) {
+    enable({store});
+    cluster.put("key", "value");
+    await_backup_to(store);
+    await_backup_to(store);  // by now the spool has noted how far the store is
+    cluster.stop_all();
+    const std::string other = dir / "other";
+    std::filesystem::create_directory(other);
+    enable({other});
+    std::filesystem::remove(other);
+    cluster.start();
+    cluster.await("the cause", [&] { return has(backup().dump(), "does not exist"); });
+    EXPECT_EQ(backup().value("snapshot", ""), "") << backup();
+    EXPECT_FALSE(has(cluster.command({"status"}).out, "backed up"));
+}
+
+TEST_F(BackupOfCluster, MayReturnToItsOwnStoreWhileItIsStopped) {
+    cluster.put("key", "value");
+    enable({store});
+    await_backup_to(store);
+    cluster.stop_all();
+    std::filesystem::create_directory(dir / "other");
+    enable({dir / "other"});
+    enable({store});
+}
+
 TEST_F(BackupOfCluster, StaysEncryptedAfterItWasOffAndTheSetupWasLost) {
     enable({store, "--encrypt-to", public_key()});
     ASSERT_EQ(cluster.command({"backup", "disable"}).status, 0);

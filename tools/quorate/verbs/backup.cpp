@@ -66,11 +66,14 @@ Result<void> check_not_empty_beside(const machine::Layout& layout,
     const auto has_data = [](const MemberReport& member) { return member.revision > Revision{1}; };
     const ClusterStatus status = QUORATE_TRY(machine_remote(layout)->status());
     if (std::ranges::any_of(status.members, has_data)) return {};
+    const bool is_known = std::ranges::any_of(status.members, agent::serves_clients);
     const ScopedVariables variables = with_variables_of(plan);
     return agent::check_new_cluster_beside(
-        plan.settings.store, "to restore it, run quorate restore plan " +
-                                 as_word(plan.settings.store) + in_dir(layout) +
-                                 "; to back up this cluster beside it, add --begin-empty");
+        plan.settings.store,
+        std::string(is_known ? "" : "if it has data, repeat this when it serves; ") +
+            "to restore the backup, run quorate restore plan " + as_word(plan.settings.store) +
+            in_dir(layout) + "; to back up this cluster beside it, add --begin-empty",
+        status.lineage);
 }
 
 // A script goes on at once, and what it deletes before the first snapshot is in no backup.

@@ -159,7 +159,8 @@ Exit follow(const FollowArguments& arguments) {
     if (!keep) return refuse(text_of(keep.error()));
     // If an earlier run had it, its disk or the like is only away now.
     if (const auto opened = store::open_store(arguments.store);
-        !opened && (arguments.spool.empty() || !backup::Spool(arguments.spool).noted()))
+        !opened &&
+        (arguments.spool.empty() || !backup::Spool(arguments.spool).noted_for(arguments.store)))
         return refuse(text_of(opened.error()));
     report.refuse("");
 
