@@ -32,4 +32,16 @@ inline std::string nearest(std::string_view word, const std::vector<std::string>
     return best == known.end() ? "" : *best;
 }
 
+// The one of `known` that `word` probably misspells or abbreviates; empty: none is near.
+inline std::string near_word(const std::string& word, const std::vector<std::string>& known) {
+    const std::size_t letters = word.size() - std::min(word.size(), word.find_first_not_of('-'));
+    const std::string best = nearest(word, known);
+    if (!best.empty() && edit_distance(word, best) <= (letters >= 5 ? 2U : letters >= 3 ? 1U : 0U))
+        return best;
+    const auto is_longer = [&](const std::string& one) { return one.starts_with(word); };
+    return letters >= 3 && std::ranges::count_if(known, is_longer) == 1
+               ? *std::ranges::find_if(known, is_longer)
+               : "";
+}
+
 }  // namespace quorate

@@ -244,9 +244,15 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);
-    return refused("unknown key \"" + std::string(name) + "\"; the closest match is \"" +
-                       nearest(name, known) +
-                       "\"; all keys are listed in docs/reference/settings.md",
+    // etcd's own flags have dashes, and some are longer: quota-backend-bytes.
+    std::string word(name);
+    std::ranges::replace(word, '-', '_');
+    std::string meant = near_word(word, known);
+    for (const std::string& key : known)
+        if (meant.empty() && word.starts_with(key + "_")) meant = key;
+    return refused("unknown key \"" + std::string(name) + "\"" +
+                       (meant.empty() ? "" : "; you may mean " + meant) +
+                       "; all keys are listed in docs/reference/settings.md",
                    std::string(name));
 }
 

@@ -118,7 +118,6 @@ TEST_F(NamedClients, NeverGetMoreRightsThanTheCommandNames) {
     as_administrator("etcdctl user add old:pw; etcdctl user grant-role old root");
     expect_refusal({"client", "add", "old", "--prefix", "/old/"}, 5, "role root");
     EXPECT_FALSE(fs::exists(files_of("old")));
-    expect_refusal({"client", "add", "all", "--prefix", ""}, 2, "--all-keys");
     must({"client", "add", "all"});
     expect_refusal({"client", "add", "all", "--prefix", "/all/"}, 5, "may use all keys");
     must({"client", "add", "shop", "--prefix", "/shop/"});

@@ -2,9 +2,12 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <iostream>
 #include <optional>
+#include <span>
 
+#include "adapters/base/spelling.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/syntax.hpp"
@@ -99,6 +102,42 @@ VerbSyntax syntax_of(const CLI::App& app, const Guide& guide) {
     return verb;
 }
 
+// An empty value is usually a variable of a script that is not set. It must not pass for the
+// default, which may be all replicas or the newest backup, nor for the number 0.
+constexpr std::string_view is_empty_value = "is empty; give it a value";
+
+std::string refuse_empty(const std::string& value) {
+    return value.empty() ? std::string(is_empty_value) : "";
+}
+
+// CLI11 would read 010 as 8, and too large a number as the largest.
+template <class Number>
+std::string to_plain_decimal(std::string& value) {
+    if (value.empty()) return refuse_empty(value);
+    Number number = 0;
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+    if (error == std::errc::result_out_of_range) return value + " is too large";
+    if (error != std::errc() || end != value.data() + value.size())
+        return value + " is not a whole number" + (std::is_signed_v<Number> ? "" : " from 0 on");
+    value = std::to_string(number);
+    return "";
+}
+
+template <class Value>
+auto plain_type_of(const std::optional<Value>&) -> Value;
+template <class Value>
+auto plain_type_of(const Value&) -> Value;
+
+// CLI11 would take the next word for the value of "--name=".
+std::optional<std::string> option_without_value(std::span<char*> words) {
+    for (const std::string_view word : words) {
+        if (word == "--") break;
+        if (word.starts_with("--") && word.find('=') == word.size() - 1)
+            return std::string(word.substr(0, word.size() - 1));
+    }
+    return std::nullopt;
+}
+
 class Program {
   public:
     Program(const std::string& name, const Guide& guide)
@@ -113,6 +152,8 @@ class Program {
             if (argc == 1) return print_help(app_);
             if (argv[1] == std::string_view(completion_verb))
                 return print(completions(syntax(), {argv + 2, argv + argc}));
+            if (const auto option = option_without_value({argv + 1, argv + argc}))
+                return fail(Exit::usage, *option + ": " + std::string(is_empty_value));
             app_.parse(argc, argv);
             return exit_;
         } catch (const CLI::CallForHelp&) {
@@ -204,6 +245,9 @@ class Program {
         for (const VerbSyntax& below : listed.verbs)
             names.push_back(below.name);
         if (lacks_verb) return listed.path + " needs one of: " + CLI::detail::join(names, ", ");
+        if (const auto [example, end] = guide_.examples.equal_range(listed.path); !left.empty())
+            return "unexpected argument \"" + left.front() + "\"" +
+                   (example == end ? "" : "; an example: " + command(example->second));
         if (constexpr std::string_view no_number = "Could not convert: ";
             message.starts_with(no_number))
             return message.substr(no_number.size()) + ": must be a number";
@@ -298,13 +342,20 @@ Verb Verb::add_verb(const std::string& name, const std::string& help) const {
 
 template <class Value>
 Option Verb::add_option(const std::string& name, Value& value, const std::string& help) const {
-    return Option(*app_->add_option(name, value, help));
+    using Plain = decltype(plain_type_of(value));
+    CLI::Option& option = *app_->add_option(name, value, help);
+    // A list of arguments may be the command of another program, and that may have empty words.
+    if constexpr (std::is_integral_v<Plain>)
+        option.transform(CLI::Validator(to_plain_decimal<Plain>, ""));
+    else if (!std::is_same_v<Plain, std::vector<std::string>> || option.nonpositional())
+        option.check(refuse_empty);
+    return Option(option);
 }
 
 Option Verb::add_option(const std::string& name,
                         const std::function<void(const std::string&)>& take,
                         const std::string& help) const {
-    return Option(*app_->add_option_function<std::string>(name, take, help));
+    return Option(*app_->add_option_function<std::string>(name, take, help)->check(refuse_empty));
 }
 
 Option Verb::add_list(const std::string& name, const std::function<void(const std::string&)>& take,
@@ -314,6 +365,7 @@ Option Verb::add_list(const std::string& name, const std::function<void(const st
             take(value);
     };
     return Option(*app_->add_option_function<std::vector<std::string>>(name, take_all, help)
+                       ->check(refuse_empty)
                        ->delimiter(',')
                        ->allow_extra_args(false));
 }
@@ -345,7 +397,7 @@ int run_program(const std::string& name, const Guide& guide,
     print_only_text(std::cerr);
     const Exit exit = Program(name, guide).run(add_verbs, argc, argv);
     // A script on a full disk must not take a part of the result for all of it.
-    if (exit == Exit::ok && !std::cout.flush())
+    if (!std::cout.flush() && (exit == Exit::ok || exit == Exit::findings))
         return static_cast<int>(fail(Exit::failed, "cannot write to stdout"));
     return static_cast<int>(exit);
 }

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "adapters/base/spelling.hpp"
 #include "tools/cli/syntax.hpp"
 
 namespace quorate::cli {
@@ -140,17 +139,6 @@ std::string completion_script(const std::string& shell, const std::string& progr
          *at != '\0'; ++at)
         script += *at == '@' && !script.ends_with('[') ? program : std::string(1, *at);
     return script;
-}
-
-std::string near_word(const std::string& word, const std::vector<std::string>& known) {
-    const std::size_t letters = word.size() - std::min(word.size(), word.find_first_not_of('-'));
-    const std::string best = nearest(word, known);
-    if (!best.empty() && edit_distance(word, best) <= (letters >= 5 ? 2U : letters >= 3 ? 1U : 0U))
-        return best;
-    const auto is_longer = [&](const std::string& one) { return one.starts_with(word); };
-    return letters >= 3 && std::ranges::count_if(known, is_longer) == 1
-               ? *std::ranges::find_if(known, is_longer)
-               : "";
 }
 
 }  // namespace quorate::cli

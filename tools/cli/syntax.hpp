@@ -68,7 +68,4 @@ inline constexpr const char* completion_verb = "__complete";
 // `shell`: bash, zsh or fish. The script calls `program` with completion_verb.
 std::string completion_script(const std::string& shell, const std::string& program);
 
-// The one of `known` that `word` probably misspells or abbreviates; empty: none is near.
-std::string near_word(const std::string& word, const std::vector<std::string>& known);
-
 }  // namespace quorate::cli

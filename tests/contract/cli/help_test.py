@@ -66,6 +66,22 @@ class Help(WithPrograms):
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
 
+    def test_an_empty_value_is_neither_zero_nor_the_default(self):
+        for words in (["scale", ""], ["upgrade", "--etcd", "3.7", "--replica", ""], ["status", "--dir=", "-v"],
+                      ["restore", "plan", "--snapshot", ""], ["restore", "plan", "--revision", ""],
+                      ["restore", "plan", "--signed-by", ""], ["snapshot", "list", ""],
+                      ["client", "add", "shop", "--prefix", ""]):
+            done = self.attempt("quorate", *words)
+            self.assertEqual(done.returncode, 2, words)
+            self.assertIn(": is empty; give it a value", done.stderr)
+
+    def test_numbers_are_decimal(self):
+        for number, said in (("010", "10"), ("0x3", "not a whole number"), ("9" * 20, "too large")):
+            self.assertIn(said, self.attempt("quorate", "up", "--replicas", number).stderr)
+
+    def test_an_argument_too_many_gets_an_example(self):
+        self.assertIn('"3.7"; an example: quorate upgrade --etcd', self.attempt("quorate", "upgrade", "3.7").stderr)
+
     def test_a_missing_verb_is_named_before_its_options(self):
         self.assertIn("restore needs one of: plan", self.attempt("kubectl-quorate", "restore", "-n", "db").stderr)
 

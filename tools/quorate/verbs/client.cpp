@@ -46,8 +46,6 @@ Result<void> check_client_arguments(const ClientArguments& arguments) {
     if (program.needs_root && arguments.prefix)
         return refused(std::string(program.name) + " compacts etcd, so it needs all keys",
                        "--prefix");
-    if (arguments.prefix && arguments.prefix->empty())
-        return refused("is empty; for all keys, give --all-keys instead", "--prefix");
     if (arguments.prefix && arguments.all_keys)
         return refused("give either --prefix or --all-keys", "--prefix " + *arguments.prefix);
     return {};
