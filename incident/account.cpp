@@ -93,7 +93,15 @@ std::string Account::read(const replay::Source& source) {
 
 void Account::add(const Event& event, const Decision& decision, Instant at) {
     cover_until(event, at);
-    if (at < since_) return take_over(event, decision);
+    const auto operation_before =
+        state_.facts.record ? state_.facts.record->operation : std::nullopt;
+    if (at < since_) {
+        take_over(event, decision);
+        // An operation that lasts into the report keeps its beginning.
+        note_operation(operation_before, at);
+        std::erase_if(operations_, [](const auto& period) { return has_ended(period.value); });
+        return;
+    }
     ++events_;
     Entry entry{at, replica_, Kind::routine, {}, event.seq};
     offer(entry, Kind::fault, fault_in(state_, event, decision));
@@ -105,8 +113,6 @@ void Account::add(const Event& event, const Decision& decision, Instant at) {
         if (const Command* command = state_.in_flight.find(ended->id))
             entry.observed = explain(*command) + ": ";
     }
-    const auto operation_before =
-        state_.facts.record ? state_.facts.record->operation : std::nullopt;
     take_over(event, decision);
     note_operation(operation_before, at);
 

@@ -77,6 +77,23 @@ ClusterRecord stopping_for_a_restore() {
     return record;
 }
 
+TEST_F(Summary, AnOperationThatLastsIntoTheReportKeepsItsBeginning) {
+    begin(1, Instant{} + seconds(6));
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    const auto sees = [&](int second, OperationId id, OperationStage stage, const char* title) {
+        ++record.revision.value;
+        record.operation = {id, {}, stage, title, "", Restore{}};
+        see(0, second, RecordSeen{record, ""});
+    };
+    sees(2, OperationId{1}, OperationStage::open, "first");
+    sees(3, OperationId{1}, OperationStage::done, "first");
+    sees(4, OperationId{2}, OperationStage::open, "second");
+    sees(7, OperationId{2}, OperationStage::done, "second");
+    EXPECT_SAYS("A restore (second) ran from 00:00:04 and was done at 00:00:07.");
+    EXPECT_EQ(summary().find("(first)"), std::string::npos);
+}
+
 TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
     begin(3);
     ClusterRecord record;
