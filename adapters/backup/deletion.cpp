@@ -135,7 +135,9 @@ std::string note_on_deletion(const std::string& key, const std::vector<DeletionR
     std::string note;
     const auto add = [&](const std::string& text) { note += (note.empty() ? "" : "; ") + text; };
     if (run.is_in_gap)
-        add(key + " was deleted while no backup ran, so this is the last state saved before");
+        add(key +
+            " was deleted while no backup ran, or by a restore, so this is the last state saved "
+            "before");
     if (run.opaque_keys > 0)
         add("values that are encrypted at rest return as they were last written, with their "
             "deletion timestamp if a finalizer had delayed the deletion");
@@ -205,10 +207,13 @@ Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
 Failure no_deletion(const Moment& moment, const Point& newest) {
     const std::string key = name_of_keys(deleted_keys(moment).front());
     const std::string revision = std::to_string(newest.revision.value);
+    const bool may_mean_prefix =
+        moment.deleted_kind == KeySelection::Kind::key && key.ends_with('/');
     return {FailureKind::refused,
             "contains no deletion of " + key + " up to its newest change (revision " + revision +
-                ", " + utc_text(newest.complete_at) +
-                "). A continuous backup needs a few seconds, so try again; if the backup ended "
+                ", " + utc_text(newest.complete_at) + "). " +
+                (may_mean_prefix ? "For the keys below it, use --prefix. " : "") +
+                "A continuous backup needs a few seconds, so try again; if the backup ended "
                 "before the deletion, use --revision " +
                 revision,
             "the store"};

@@ -169,7 +169,7 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     cluster().await("a plan", [&] {
         plan = quorate({"recover", "plan", "q"});
         EXPECT_FALSE(has(plan.err, "no agent answers")) << plan.err;
-        return plan.status == 0 && has(plan.out, "volumes lost: 1, 2");
+        return plan.status == 0 && has(plan.out, "volumes lost: replicas 1, 2");
     });
     EXPECT_TRUE(has(plan.out, "kubectl quorate recover apply q")) << plan.out;
     const Ran members = quorate({"members", "q"});
@@ -199,7 +199,7 @@ TEST_F(Kubectl, ALostMajorityWithReplicaZeroIsRebuiltFromTheLast) {
     Ran plan;
     cluster().await("a plan", [&] {
         plan = quorate({"recover", "plan", "q"});
-        return plan.status == 0 && has(plan.out, "volumes lost: 0, 1");
+        return plan.status == 0 && has(plan.out, "volumes lost: replicas 0, 1");
     });
     must_quorate({"recover", "apply", "q", "--token", word_after(plan.out, "--token")});
     cluster().await_steady(3);

@@ -174,9 +174,10 @@ MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
     if (member.agent && member.agent->control_plane)
         cells.control_plane = control_plane_cell(*member.agent->control_plane);
     if (member.raft_index == LogIndex{}) return cells;
+    // Members are probed at different moments, so a follower may seem ahead of its leader.
     LogIndex highest = member.raft_index;
     for (const MemberReport& other : all)
-        highest = std::max(highest, other.raft_index);
+        if (!member.leader || other.leader) highest = std::max(highest, other.raft_index);
     cells.lag = std::to_string(highest.value - member.raft_index.value);
     cells.revision = std::to_string(member.revision.value);
     cells.db_size = render_size(member.db_size.value);

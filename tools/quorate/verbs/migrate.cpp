@@ -173,6 +173,10 @@ class MigrationCommand {
     Exit print_result(const migration::MigrationResult& result) const {
         if (result.exit == 0) {
             std::cout << result.message << std::endl;
+            if (const auto state = migration_files(layout_).read_state().value_or(std::nullopt);
+                state && state->phase == MigrationPhase::done && arguments_.then.empty())
+                std::cout << "what clients need to connect is in " << layout_.client_env().string()
+                          << std::endl;
             return Exit::ok;
         }
         const Exit exit = fail(static_cast<Exit>(result.exit), result.message);

@@ -175,8 +175,8 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +
                      " free"},
         {"duration", "about " + render_seconds(expected_duration(trial, capacity))},
-        {"writes stop",
-         "for about " + render_seconds(expected_stop) + ", plus the restart of the API server"},
+        {"writes stop", "for about " + render_seconds(expected_stop) + ", plus the restart of " +
+                            (trial.names.api_servers.empty() ? "its clients" : "the API server")},
     });
     if (!trial.users.are_none())
         std::cout << "etcd's users (" << trial.users.users.size() << ") and roles ("
@@ -195,6 +195,10 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
                   << render_names(keys) << "\n";
     std::cout
         << "Every revision is kept. The old store keeps its data, and refuses writes afterwards.\n"
+        << (trial.source.starts_with("etcd at ")
+                ? "It does so with etcd's alarm CORRUPT: a client that still writes there gets "
+                  "\"corrupt cluster\".\n"
+                : "")
         << "To migrate: " << apply << std::endl;
 }
 

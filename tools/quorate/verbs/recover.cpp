@@ -86,11 +86,8 @@ void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status)
     }
 }
 
-std::string ordinals_or_none(const std::vector<Ordinal>& replicas) {
-    std::string text;
-    for (const Ordinal replica : replicas)
-        text += (text.empty() ? "" : ", ") + std::to_string(replica.value);
-    return text.empty() ? "none" : text;
+std::string named_or_none(const std::vector<Ordinal>& replicas) {
+    return replicas.empty() ? "none" : named(replicas);
 }
 
 // `apply`: the command that carries it out, without its token.
@@ -101,13 +98,13 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
     for (const auto& [replica, position] : plan.survivors)
         text += "  " + named({replica}) + "  term " + std::to_string(position.term.value) +
                 "  index " + std::to_string(position.index.value) + "\n";
-    text += "volumes lost: " + ordinals_or_none(plan.gone) + "\n";
+    text += "volumes lost: " + named_or_none(plan.gone) + "\n";
     std::vector<Ordinal> silent = plan.silent;
     for (const auto& [replica, why] : offer.unusable) {
         std::erase(silent, replica);
         text += "left out: " + named({replica}) + ": " + why + "\n";
     }
-    text += "no report from: " + ordinals_or_none(silent) + "\n";
+    text += "no report from: " + named_or_none(silent) + "\n";
     text += "acknowledged writes: ";
     text += plan.may_lose
                 ? "may be lost if they exist only on lost or unreachable replicas\n"
@@ -146,9 +143,9 @@ Exit plan(const RecoverArguments& arguments) {
                                                target->command("status"));
         add_other_volumes(*offer, status);
         if (printed(arguments.format, json_of(*offer))) return Exit::ok;
-        if (offer->plan.may_lose && !offer->unusable.empty())
-            std::cout << "A volume that is left out may hold later writes than any survivor. To "
-                         "compare them:\n  "
+        if (offer->plan.may_lose && (!offer->unusable.empty() || !status.backup.store.empty()))
+            std::cout << (offer->unusable.empty() ? "The backup" : "A volume that is left out")
+                      << " may hold later writes than any survivor. To compare them:\n  "
                       << target->command("recover plan", " --salvage") << "\n\n";
         std::cout << render_offer(*offer, status.members, target->command("recover apply"))
                   << std::flush;

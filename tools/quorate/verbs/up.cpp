@@ -84,9 +84,10 @@ Result<void> settle(const UpPlan& plan) {
 void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool has_new_ca) {
     const std::string& from = source.place;
     if (has_new_ca)
-        std::cout << "a backup has no settings, such as the quota or the release of etcd; see "
-                     "quorate set and quorate upgrade"
-                  << std::endl;
+        std::cout
+            << "a backup has no settings, such as the quota, its own retention or the release "
+               "of etcd; see quorate set, quorate backup enable and quorate upgrade"
+            << std::endl;
     if (has_new_ca && plan.setup.tls)
         std::cout << "the CA is new, so every client needs new certificates: those in "
                   << plan.layout.pki().string() << ", or its own from quorate client add"
@@ -266,7 +267,8 @@ Exit up(const UpArguments& arguments) {
 
 void add_up(const Verb& program) {
     auto arguments = std::make_shared<UpArguments>();
-    const Verb verb = program.add_verb("up", "runs a cluster on this machine");
+    const Verb verb =
+        program.add_verb("up", "runs a cluster on this machine, for clients on 127.0.0.1");
     verb.add_option("--replicas", arguments->replicas, "number of replicas, 0 to 9; default: 3");
     // After `quorate down` on a server, `up` must not found a new cluster on its ports.
     arguments->dir = default_dir();
