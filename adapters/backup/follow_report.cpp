@@ -59,8 +59,7 @@ void FollowReport::warn_once(const Failure& failure) {
 }
 
 FollowReport::Advice FollowReport::advice_for(BackupTrouble trouble) {
-    const std::string check =
-        "test the store with quorate snapshot check " + as_word(options_.store) + options_.in_dir;
+    const std::string check = "test the store with " + options_.check_command;
     switch (trouble) {
         case BackupTrouble::none:
             return {""};

@@ -36,9 +36,8 @@ class FollowReport {
         std::function<void(const std::string& line)> print;  // for the routine
         Warn warn;                                           // any thread may call it
         std::string file;                                    // empty: none is written
-        std::string store;
+        std::string check_command;  // tests the store, with the credentials of the backup
         bool encrypted = false;
-        std::string in_dir = {};  // " --dir D" if D remembers the credentials of the store
     };
     FollowReport(Options options, metrics::BackupMetrics& metrics);
 

@@ -257,6 +257,19 @@ void add_backup(ClusterStatus& status, const Answers& answers) {
         status.problems.insert(status.problems.begin(), *problem);
 }
 
+// A replica cannot tell this wait from the short one before a cluster forms.
+void name_failed_beginning(ClusterStatus& status) {
+    if (status.phase != Phase::forming || !status.operation) return;
+    const Operation& last = status.operation->operation;
+    if (!is_restore(last) || last.stage != OperationStage::failed) return;
+    for (Finding& problem : status.problems)
+        if (problem.topic == Topic::work) {
+            problem.doing = "forms no empty cluster after a restore that failed";
+            problem.next_step = {
+                "remove the cause that the last operation names, or plan another restore"};
+        }
+}
+
 // The core can only say that some snapshot would help. An agent's report names the backup. Content
 // that differs needs a snapshot of a certain member instead.
 void name_backup(ClusterStatus& status) {
@@ -325,6 +338,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     add_backup(status, answers);
     name_backup(status);
     status.phase = phase_of(known, status, view, answers);
+    name_failed_beginning(status);
     return status;
 }
 

@@ -51,6 +51,13 @@ Result<agent::RestoreSource> source_in_variables() {
     return source;
 }
 
+Failure with_values_of_begin_from(Failure failure) {
+    if (failure.what.ends_with("--identity"))
+        failure.what +=
+            " of kubectl quorate restore plan, or mount it and set quorate.beginFrom.identity";
+    return with_chart_value(std::move(failure), "quorate.beginFrom.giveUp");
+}
+
 // Waits for the API server: without the record nothing can be decided.
 std::optional<ClusterRecord> await_record(RecordStore& store, const Warn& warn) {
     for (std::string last_printed;;) {
@@ -129,8 +136,7 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         source.tls = job.seed.tls;
         source.is_adopted = job.seed.is_adopted;
         const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
-        if (!title)
-            return tl::unexpected(with_chart_value(title.error(), "quorate.beginFrom.giveUp"));
+        if (!title) return tl::unexpected(with_values_of_begin_from(title.error()));
         warn("no volume has data; starting from snapshot " + *title);
         return {};
     });

@@ -245,7 +245,8 @@ TEST(Render, ShowsIdsOnlyIfAskedTo) {
 
 TEST(Render, ShowsLeaderAndLag) {
     const std::string text = render_status(merge(desired(3), answers(3)), Colour::none);
-    EXPECT_NE(text.find("quorate-1  leader  serving  yes    1    5"), std::string::npos) << text;
+    EXPECT_NE(text.find("quorate-1  leader  serving  yes    0    5"), std::string::npos) << text;
+    EXPECT_NE(text.find("quorate-2  voter   serving  yes    2    5"), std::string::npos) << text;
     EXPECT_EQ(text.find('\x1b'), std::string::npos);
     EXPECT_EQ(text.find("CONTROL-PLANE"), std::string::npos);
 }

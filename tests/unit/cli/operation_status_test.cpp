@@ -115,6 +115,18 @@ TEST_F(OperationStatus, TheLastOperationIsShownIfItFailed) {
                 HasSubstr("last operation: the title: failed: the snapshot is damaged\n"));
 }
 
+TEST_F(OperationStatus, WaitingIsNotAdvisedAfterTheFirstRestoreHasFailed) {
+    runs(Restore{}, OperationStage::failed, "is encrypted");
+    in_record([](ClusterRecord& record) { record.stage = RecordStage::gathering; });
+    no_etcd_runs();
+    for (State& state : agents) {
+        state.cluster.phase = ClusterPhase::following;
+        state.replica.phase = ReplicaPhase::gathering;
+    }
+    EXPECT_THAT(printed(), HasSubstr("next step: remove the cause"));
+    EXPECT_THAT(printed(), Not(HasSubstr("next step: wait")));
+}
+
 TEST_F(OperationStatus, JsonHasTheCommandThatCancels) {
     runs(Rollout{}, OperationStage::open);
     const nlohmann::json operation = json_of(merged())["operation"];

@@ -105,7 +105,7 @@ TEST(Keys, AnUnknownOneIsRefusedWithTheNearest) {
     Choices choices;
     const std::string text = why(set(choices, "probe_perod=1s"));
     EXPECT_NE(text.find("\"probe_perod\""), std::string::npos) << text;
-    EXPECT_NE(text.find("\"probe_period\""), std::string::npos) << text;
+    EXPECT_NE(text.find("you may mean probe_period"), std::string::npos) << text;
     EXPECT_EQ(choices, Choices());
 }
 

@@ -151,9 +151,13 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Amon
             arguments.passed, [](const auto& one) { return one.first == "--namespace"; });
         const std::string where =
             space == arguments.passed.end() ? "this namespace" : "the namespace " + space->second;
+        const bool names_pod = std::ranges::any_of(all, [&](const Json& one) {
+            return bare(arguments.name).starts_with(text_field(one, "/metadata/name") + "-");
+        });
         const std::string there =
             all.empty() ? where + " has none, or does not exist; choose another with --namespace"
-                        : "available: " + names_of(all);
+                        : "available: " + names_of(all) +
+                              (names_pod ? "; log and explain select a pod with --replica N" : "");
         const std::string kind =
             among == Among::all ? "a StatefulSet: " : "a Quorate StatefulSet: ";
         return tl::unexpected(

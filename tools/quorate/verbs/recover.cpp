@@ -118,9 +118,10 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
         text +=
             "Enough volumes remain for a quorum. Do not rebuild unless the status output "
             "recommends it.\n";
-    return text + "If an unreachable replica can be brought back, do that instead of a rebuild.\n" +
-           "To rebuild the cluster from " + named({plan.survivors.front().ordinal}) + ":\n  " +
-           apply + " --token " + plan.token + "\n";
+    if (!silent.empty())
+        text += "If an unreachable replica can be brought back, do that instead of a rebuild.\n";
+    return text + "To rebuild the cluster from " + named({plan.survivors.front().ordinal}) +
+           ":\n  " + apply + " --token " + plan.token + "\n";
 }
 
 Exit plan(const RecoverArguments& arguments) {

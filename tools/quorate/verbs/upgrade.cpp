@@ -178,6 +178,7 @@ Exit upgrade(const UpgradeArguments& arguments) {
 struct HelmUpgradeArguments : TargetArguments {
     using TargetArguments::TargetArguments;
     std::string release;
+    bool only_plans = false;
 };
 
 // Helm has other names for the other flags of kubectl.
@@ -206,8 +207,9 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         return fail(Exit::usage, "--etcd " + arguments.release + ": use 3.5, 3.6 or 3.7");
     const UpgradePath path = upgrade_path(running, wanted, in_image);
     if (path.steps.empty()) return fail(Exit::usage, path.refusal + "; nothing was changed");
-    if (auto ready = prepare_first_step(*target, *status, path, minutes(5)); !ready)
-        return target->print_failure(ready.error());
+    if (!arguments.only_plans)
+        if (auto ready = prepare_first_step(*target, *status, path, minutes(5)); !ready)
+            return target->print_failure(ready.error());
     if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
         std::cout << "every replica runs etcd " << arguments.release << std::endl;
         return Exit::ok;
@@ -215,6 +217,12 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
                   << minor_text(path.steps[i]) << "\n";
+    if (arguments.only_plans) return Exit::ok;
+    if (path.goes_back) {
+        const std::string now = minor_text(minor_after(path.steps.front()));
+        std::cout << "etcd has converted its data, which status does not show; to stay with " << now
+                  << " after all, run: " << target->command("upgrade", " --etcd " + now) << "\n";
+    }
     std::cout
         << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
         << namespace_flag(*target)
@@ -249,6 +257,7 @@ void add_helm_upgrade(const Verb& program, NewLocator new_locator) {
         "upgrade", "prepares etcd for another minor release, and names the helm command");
     arguments->locator->add_options(verb);
     verb.add_option("--etcd", arguments->release, "minor release to go to, such as 3.7");
+    verb.add_flag("--plan", arguments->only_plans, "print the steps and change nothing");
     verb.runs([arguments] { return prepare_helm_upgrade(*arguments); });
 }
 
