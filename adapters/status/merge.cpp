@@ -257,7 +257,7 @@ void add_backup(ClusterStatus& status, const Answers& answers) {
         status.problems.insert(status.problems.begin(), *problem);
 }
 
-// A replica cannot tell this wait from the short one before a cluster forms.
+// A replica reports this wait like the short one before a cluster forms.
 void name_failed_beginning(ClusterStatus& status) {
     if (status.phase != Phase::forming || !status.operation) return;
     const Operation& last = status.operation->operation;
