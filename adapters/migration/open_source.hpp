@@ -12,7 +12,7 @@ namespace quorate::migration {
 
 inline constexpr const char* migration_source_help =
     "kine's database (sqlite:PATH, postgres://USER@HOST/DATABASE or mysql://USER@HOST/DATABASE), "
-    "an etcd (https://ADDRESS), or a data directory";
+    "an etcd (http://ADDRESS or https://ADDRESS), or a data directory";
 
 // `scratch`: for certificates and copies. `etcd`: the program that reads a data directory;
 // empty: the one in PATH. Refused: the address is malformed or names a

@@ -342,6 +342,10 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     return status;
 }
 
+bool is_healthy(const ClusterStatus& status) {
+    return status.phase == Phase::steady && status.problems.empty();
+}
+
 const OperationReport* running_operation(const ClusterStatus& status) {
     return status.operation && !has_ended(status.operation->operation) ? &*status.operation
                                                                        : nullptr;

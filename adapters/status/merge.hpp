@@ -66,6 +66,9 @@ ClusterStatus merge(const Known& known, const std::vector<AgentStatus>& answers)
 // Those of `parked` and of the problems, for a place that knows more than the agents do.
 std::vector<NextStep*> next_steps_in(ClusterStatus& status);
 
+// Steady, and without a problem.
+bool is_healthy(const ClusterStatus& status);
+
 // nullptr: none runs.
 const OperationReport* running_operation(const ClusterStatus& status);
 

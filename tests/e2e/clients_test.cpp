@@ -141,7 +141,7 @@ TEST_F(NamedClients, CanBePutRightAfterARestore) {
     EXPECT_EQ(clients[1]["rights"]["roles"], nlohmann::json::array({"root"})) << listed.out;
     EXPECT_NE(listed.err.find("client remove k3s"), std::string::npos) << listed.err;
 
-    expect_refusal({"client", "add", "shop"}, 5, "give --prefix or --all-keys");
+    expect_refusal({"client", "add", "shop"}, 5, "needs --prefix or --all-keys");
     must({"client", "add", "shop", "--all-keys"});
     must({"client", "remove", "k3s"});
     EXPECT_EQ(as_administrator("etcdctl user list").out, "shop\n");

@@ -25,6 +25,13 @@ TEST(Merge, AllVotersReadyIsSteady) {
     EXPECT_EQ(status.members[2].agent->pid, 1'002);
 }
 
+TEST(Merge, ASteadyClusterWithAProblemIsNotHealthy) {
+    ClusterStatus status = merge(desired(3), answers(3));
+    EXPECT_TRUE(has_come({"healthy", {}}, status));
+    status.problems.emplace_back();
+    EXPECT_FALSE(has_come({"healthy", {}}, status));
+}
+
 TEST(Merge, AnAgentThatDoesNotAnswerIsNotSteady) {
     auto reported = answers(3);
     reported.pop_back();

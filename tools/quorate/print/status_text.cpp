@@ -23,7 +23,7 @@ std::string painted(const std::string& text, const char* code, Colour colour) {
 
 std::string verdict_painted(const agent::ClusterStatus& status, Colour colour) {
     const Phase phase = status.phase;
-    if (phase == Phase::steady && status.problems.empty()) return painted("healthy", "32", colour);
+    if (is_healthy(status)) return painted("healthy", "32", colour);
     const bool is_grave = phase == Phase::parked || phase == Phase::quorum_lost;
     return painted(word_for(phase), is_grave ? "31" : "33", colour);
 }

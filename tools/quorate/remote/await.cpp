@@ -117,6 +117,7 @@ bool has_come(const Awaited& awaited, const ClusterStatus& status) {
     // An agent that still runs, but does not answer, is among the problems.
     if (awaited.state == "paused")
         return status.desired == 0U && status.members.empty() && status.problems.empty();
+    if (awaited.state == "healthy") return is_healthy(status);
     return word_for(status.phase) == awaited.state;
 }
 
@@ -148,7 +149,7 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         if (const auto* operation = running_operation(*status)) {
             progress.show_step(*operation);
             awaited_operation = operation->operation.id;
-        } else if (awaited.state == "steady") {
+        } else if (awaited.state == "steady" || awaited.state == "healthy") {
             progress.show_readiness(*status);
         }
         progress.show_problems(*status);

@@ -61,7 +61,7 @@ class Progress {
 void print_problems(const agent::ClusterStatus& status);  // to stderr
 
 struct Awaited {
-    std::string state;  // steady, quorum-lost, parked, paused
+    std::string state;  // steady, healthy, quorum-lost, parked, paused
     std::optional<std::uint32_t> replicas;
 };
 

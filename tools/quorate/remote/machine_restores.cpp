@@ -1,4 +1,6 @@
 // MachineRemote::restores(): the volumes are folders, and the plan is kept beside them.
+#include <iostream>
+
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/desired.hpp"
@@ -59,6 +61,10 @@ class MachineRestores final : public Restores {
     }
 
     Result<std::string> keep_plan(const PlannedRestore& planned) const override {
+        if (const auto earlier = read_restore_plan(layout_);
+            earlier && earlier->token != planned.plan.token)
+            std::cerr << "this plan replaces the one with the token " << earlier->token
+                      << std::endl;
         if (planned.partial.selection) QUORATE_TRY(write_selection(layout_, planned.partial));
         QUORATE_TRY(write_restore_plan(layout_, planned.plan));
         return "quorate restore apply --token " + planned.plan.token + in_dir(layout_);

@@ -101,12 +101,14 @@ Result<void> check_directory(const machine::Layout& layout, bool ports_are_named
             path == backup_settings_file(layout).parent_path() || path.extension() == ".log" ||
             is_made_for_a_replica(layout, path))
             continue;
-        const bool is_rest = name.starts_with("replica-") && present(path / "journal");
-        return refused("holds " + name +
-                           (is_rest ? ", which is left of a cluster that was deleted"
-                                    : ", which does not belong to Quorate") +
-                           "; choose an empty or new directory with --dir",
-                       dir);
+        // An agent begins a new journal when its files are deleted.
+        const bool is_rest = names_in(path) == std::vector<std::string>{"journal"};
+        return refused(
+            "holds " + name +
+                (is_rest ? ", which has only a journal of a deleted cluster; delete it, or"
+                         : ", which does not belong to Quorate;") +
+                " choose an empty or new directory with --dir",
+            dir);
     }
     return {};
 }

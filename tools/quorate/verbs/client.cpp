@@ -83,7 +83,7 @@ Result<void> check_rights(const ClientSession& session, const ClientArguments& a
         std::string_view(program.prefix).empty() &&
         QUORATE_TRY(find_client(*session.clients, arguments.name)))
         return refused(
-            "has no rights for the time when authentication is on; give --prefix or --all-keys",
+            "needs --prefix or --all-keys, which say what it may use once authentication is on",
             subject);
     return {};
 }

@@ -124,6 +124,17 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
            ":\n  " + apply + " --token " + plan.token + "\n";
 }
 
+// What a rebuild does not use, although it may have the writes that the rebuild would lose.
+std::string render_other_sources(const agent::RecoveryOffer& offer,
+                                 const agent::BackupReport& backup, const Remote& target) {
+    if (offer.unusable.empty() && backup.store.empty()) return "";
+    const std::string key = backup.encrypted ? " --identity PRIVATE-KEY-FILE" : "";
+    return std::string(offer.unusable.empty() ? "The backup" : "A volume that is left out") +
+           " may hold later writes than any survivor. To compare their revisions:\n  " +
+           target.command("recover plan", " --salvage" + key) +
+           "\nIf none is higher than the best survivor's, use the plan below.\n\n";
+}
+
 Exit plan(const RecoverArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.patience);
     if (!timeout) return Exit::usage;
@@ -144,10 +155,7 @@ Exit plan(const RecoverArguments& arguments) {
                                                target->command("status"));
         add_other_volumes(*offer, status);
         if (printed(arguments.format, json_of(*offer))) return Exit::ok;
-        if (offer->plan.may_lose && (!offer->unusable.empty() || !status.backup.store.empty()))
-            std::cout << (offer->unusable.empty() ? "The backup" : "A volume that is left out")
-                      << " may hold later writes than any survivor. To compare them:\n  "
-                      << target->command("recover plan", " --salvage") << "\n\n";
+        if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
         std::cout << render_offer(*offer, status.members, target->command("recover apply"))
                   << std::flush;
         return Exit::ok;

@@ -217,7 +217,12 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
                   << minor_text(path.steps[i]) << "\n";
-    if (arguments.only_plans) return Exit::ok;
+    if (arguments.only_plans) {
+        std::cout << "without --plan, this "
+                  << (path.goes_back ? "converts the data" : "prepares etcd")
+                  << " for step 1, and names the helm command that restarts the pods" << std::endl;
+        return Exit::ok;
+    }
     if (path.goes_back) {
         const std::string now = minor_text(minor_after(path.steps.front()));
         std::cout << "etcd has converted its data, which status does not show; to stay with " << now

@@ -32,10 +32,10 @@ Result<void> await_start(const Remote& target, Span timeout) {
 Exit wait(const WaitArguments& arguments) {
     const auto timeout = duration_of("--timeout", arguments.patience);
     if (!timeout) return Exit::usage;
-    if (arguments.state != "steady" && arguments.state != "quorum-lost" &&
-        arguments.state != "parked")
-        return fail(Exit::usage,
-                    "--for: \"" + arguments.state + "\" is not steady, quorum-lost or parked");
+    if (arguments.state != "steady" && arguments.state != "healthy" &&
+        arguments.state != "quorum-lost" && arguments.state != "parked")
+        return fail(Exit::usage, "--for: \"" + arguments.state +
+                                     "\" is not steady, healthy, quorum-lost or parked");
     Awaited awaited{arguments.state, std::nullopt};
     if (arguments.replicas) {
         if (auto fine = check_replicas(*arguments.replicas); !fine)
@@ -55,7 +55,9 @@ Exit wait(const WaitArguments& arguments) {
 void add_wait(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<WaitArguments>(new_locator);
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
-    verb.add_option("--for", arguments->state, "steady, quorum-lost or parked").show_default();
+    verb.add_option("--for", arguments->state,
+                    "steady, healthy (steady without a problem), quorum-lost or parked")
+        .show_default();
     verb.add_option("--replicas", arguments->replicas,
                     "also wait until the desired replica count has this value");
     verb.add_option("--timeout", arguments->patience, "how long to wait, such as 60s or 5m")
