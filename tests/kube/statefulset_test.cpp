@@ -3,6 +3,7 @@
 #include "sim/world/statefulset.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <sstream>
 
@@ -17,7 +18,8 @@ class Controller : public testing::TestWithParam<PodManagement> {
     void SetUp() override {
         if (!is_here()) GTEST_SKIP() << "no cluster is here: tools/e2e-kube test brings one up";
         static int count = 0;
-        name_ = "dummy" + std::to_string(++count);
+        // The objects stay, and another run of this program may use the same cluster.
+        name_ = "dummy" + std::to_string(::getpid()) + "x" + std::to_string(++count);
         const Json labels = {{"app", name_}};
         const Json set = {{"apiVersion", "apps/v1"},
                           {"kind", "StatefulSet"},
