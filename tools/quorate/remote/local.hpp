@@ -16,8 +16,8 @@ class LocalRemote : public Remote {
     virtual std::filesystem::path journal_folder(Ordinal replica) const = 0;
     virtual std::filesystem::path etcd_log_file(Ordinal replica) const = 0;
     virtual std::filesystem::path migration_folder() const = 0;  // of migration::MigrationFiles
-    // " --dir D", or nothing where there is only one directory.
-    virtual std::string dir_option() const = 0;
+    // Tests the backup's store with the cluster's credentials, which a person's shell may lack.
+    virtual std::string command_to_check_store(const std::string& store) const = 0;
     // Deletes these folders of set-aside data, and returns the others, newest first.
     virtual Result<std::vector<agent::KeptFolder>> purge_set_aside(
         Ordinal replica, const std::vector<std::filesystem::path>& folders) const = 0;

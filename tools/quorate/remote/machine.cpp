@@ -70,7 +70,9 @@ std::filesystem::path MachineRemote::etcd_log_file(Ordinal replica) const {
     return layout().etcd_log(replica);
 }
 
-std::string MachineRemote::dir_option() const { return in_dir(layout()); }
+std::string MachineRemote::command_to_check_store(const std::string& store) const {
+    return "quorate snapshot check " + as_word(store) + in_dir(layout());
+}
 
 // Works without an agent, which may be unable to run on a full disk.
 Result<std::vector<agent::KeptFolder>> MachineRemote::purge_set_aside(

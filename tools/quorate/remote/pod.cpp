@@ -67,6 +67,14 @@ agent::Prompt PodRemote::prompt() const {
     return agent::prompt_of(home);
 }
 
+std::string PodRemote::command_to_check_store(const std::string&) const {
+    std::string command = "kubectl quorate snapshot check";
+    if (const agent::Prompt own = prompt(); !own.statefulset.empty())
+        for (const std::string& word : own.flags)
+            command += " " + word;
+    return command;
+}
+
 // The backup's pod has no replica.
 std::vector<Replica> PodRemote::replicas() const {
     const std::string text = read_file(layout().pod()).value_or(std::nullopt).value_or("");

@@ -14,7 +14,7 @@ class PodRemote final : public LocalRemote {
     std::filesystem::path journal_folder(Ordinal replica) const override;
     std::filesystem::path etcd_log_file(Ordinal replica) const override;
     std::filesystem::path migration_folder() const override;
-    std::string dir_option() const override { return {}; }
+    std::string command_to_check_store(const std::string& store) const override;
     Result<std::vector<agent::KeptFolder>> purge_set_aside(
         Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
 

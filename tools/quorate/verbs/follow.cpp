@@ -22,7 +22,6 @@
 #include "adapters/http/server.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
-#include "adapters/places/pod/identity.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/give_up.hpp"
@@ -134,15 +133,6 @@ Result<ServingMember> member_without_loss(const FollowArguments& arguments,
     return member;
 }
 
-// The cluster remembers the credentials of its store, and a person's shell may not have them.
-std::string command_to_check_store(const FollowArguments& arguments, const LocalRemote& target) {
-    const std::string command = "quorate snapshot check " + as_word(arguments.store);
-    if (!arguments.endpoint.empty()) return command;
-    if (!is_pod(home_at(arguments.dir))) return command + target.dir_option();
-    const std::string space = pod::variable("POD_NAMESPACE");
-    return "kubectl quorate snapshot check" + (space.empty() ? "" : " --namespace " + space);
-}
-
 Exit follow(const FollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
@@ -151,7 +141,9 @@ Exit follow(const FollowArguments& arguments) {
     const bool has_cluster = arguments.endpoint.empty();
     backup::FollowReport report(
         {[](const std::string& line) { std::cout << line << std::endl; }, warn, arguments.report,
-         command_to_check_store(arguments, *target), encrypts},
+         has_cluster ? target->command_to_check_store(arguments.store)
+                     : "quorate snapshot check " + as_word(arguments.store),
+         encrypts},
         metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
