@@ -102,7 +102,8 @@ Result<void> check_directory(const machine::Layout& layout, bool ports_are_named
             is_made_for_a_replica(layout, path))
             continue;
         // An agent begins a new journal when its files are deleted.
-        const bool is_rest = names_in(path) == std::vector<std::string>{"journal"};
+        const bool is_rest =
+            name.starts_with("replica-") && names_in(path) == std::vector<std::string>{"journal"};
         return refused(
             "holds " + name +
                 (is_rest ? ", which has only a journal of a deleted cluster; delete it, or"
