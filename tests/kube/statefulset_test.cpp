@@ -19,7 +19,7 @@ class Controller : public testing::TestWithParam<PodManagement> {
         if (!is_here()) GTEST_SKIP() << "no cluster is here: tools/e2e-kube test brings one up";
         static int count = 0;
         // The objects stay, and another run of this program may use the same cluster.
-        name_ = "dummy" + std::to_string(::getpid()) + "x" + std::to_string(++count);
+        name_ = "unscheduled" + std::to_string(::getpid()) + "x" + std::to_string(++count);
         const Json labels = {{"app", name_}};
         const Json set = {{"apiVersion", "apps/v1"},
                           {"kind", "StatefulSet"},
