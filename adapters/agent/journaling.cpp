@@ -28,26 +28,32 @@ class JournalEnd final : public replay::Source {
         const EventSeq from{newest_ ? newest_->at.value + 1 : 1};
         read = journal_.for_each(from, [&](EventSeq seq, std::string_view payload) {
             visit(seq, payload);
+            bytes += payload.size();
             return true;
         });
         return read ? "" : read.error().what;
     }
 
-    mutable Result<void> read;  // a disk that fails is no reason to give up the journal
+    mutable Result<void> read;        // a disk that fails is no reason to give up the journal
+    mutable std::uint64_t bytes = 0;  // of the records that were visited
 
   private:
     const journal::Source& journal_;
     std::optional<replay::Snapshot> newest_;
 };
 
-Result<replay::Resumed> resume_journal(const journal::Source& journal, const std::string& release) {
+struct ResumedJournal : replay::Resumed {
+    std::uint64_t bytes_since_snapshot = 0;
+};
+
+Result<ResumedJournal> resume_journal(const journal::Source& journal, const std::string& release) {
     auto latest = QUORATE_TRY(journal.latest());
     std::optional<replay::Snapshot> newest;
     if (latest) newest = {latest->at, std::move(latest->bytes)};
     const JournalEnd end(journal, std::move(newest));
     replay::Resumed resumed = replay::resume(end, release);
     if (!resumed.verdict.divergence) QUORATE_TRY(end.read);
-    return resumed;
+    return ResumedJournal{std::move(resumed), end.bytes};
 }
 
 }  // namespace
@@ -62,7 +68,7 @@ Result<Journaling::Opened> Journaling::open(const std::filesystem::path& path,
         result.note = "the journal had a problem (" +
                       std::string(journal::name_of(opened->condition)) + "): " + opened->what +
                       (opened->set_aside.empty() ? "" : "; it is kept as " + opened->set_aside);
-    replay::Resumed resumed = QUORATE_TRY(resume_journal(*opened->journal, release));
+    ResumedJournal resumed = QUORATE_TRY(resume_journal(*opened->journal, release));
     if (const auto& divergence = resumed.verdict.divergence) {
         opened->journal.reset();
         const auto aside = journal::set_aside(path, "other-decisions", now);
@@ -75,6 +81,7 @@ Result<Journaling::Opened> Journaling::open(const std::filesystem::path& path,
         resumed = {};
     }
     result.journal.reset(new Journaling(std::move(opened->journal), max, release));
+    result.journal->since_snapshot_ = resumed.bytes_since_snapshot;
     const auto& writers = resumed.verdict.writers;
     const bool is_own = (writers.empty() ? "" : writers.back().release) == release;
     if (resumed.state.seq != EventSeq{} && !is_own)

@@ -52,6 +52,8 @@ class Journaling final : public JournalPort {
     // that pruning never leaves records of an unknown release.
     bool names_release_ = true;
     std::string taken_over_;  // the encoded State, when the records before are another release's
+    // Bytes of records, also of those from earlier starts: an agent that restarts often must still
+    // get to a snapshot, or its journal is never pruned.
     std::uint64_t since_snapshot_ = 0;
     std::optional<Instant> gone_since_;  // since boot
     std::string failure_;

@@ -349,6 +349,7 @@ Result<std::unique_ptr<Journal>> take_over(std::unique_ptr<Store> store, Options
     if (verdict.condition == Condition::fresh) ready = write_identity(*store, options.owner);
     if (verdict.cut) ready = cut_tail(*store, *verdict.cut);
     if (!ready) return tl::unexpected<Failure>(ready.error());
+    merge_small_tables(*store, verdict.extent.content);
     return std::make_unique<Journal>(std::move(store), std::move(options), verdict.extent);
 }
 

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <cstdarg>
 
+#include "adapters/base/files.hpp"
+
 namespace quorate::journal {
 namespace {
 
@@ -20,6 +22,7 @@ constexpr std::size_t kWriteBuffer = std::size_t{2} << 20;
 constexpr std::size_t kBlockCache = std::size_t{1} << 20;
 constexpr std::uint64_t kLogTotal = std::uint64_t{4} << 20;
 constexpr int kOpenFilesMax = 32;
+constexpr std::size_t kSmallTablesMax = 8;
 
 // Disables RocksDB's own log, which is a file in the journal. On a full disk the line about the
 // shutdown cannot be written, and a second failure in one file triggers an assertion in Debian's
@@ -143,6 +146,19 @@ Result<void> visit_records(const Store& store, EventSeq from, const Visit& visit
     if (!at->status().ok())
         return unavailable("record " + number(due) + ": " + at->status().ToString(), store.path);
     return {};
+}
+
+void merge_small_tables(Store& store, Bytes content) {
+    rocksdb::ColumnFamilyMetaData records;
+    store.db->GetColumnFamilyMetaData(store.family(kRecords), &records);
+    // A table that was written from a full buffer has more than half of the buffer's size.
+    if (records.file_count <= 2 * content.value / kWriteBuffer + kSmallTablesMax) return;
+    // After a compaction that filled the disk, RocksDB would refuse to append.
+    if (!check_room(store.path, 2 * records.size + kLogTotal)) return;
+    rocksdb::CompactRangeOptions options;
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    store.db->CompactRange(options, store.family(kRecords), nullptr, nullptr)
+        .PermitUncheckedError();
 }
 
 Status write_synced(Store& store, rocksdb::WriteBatch& batch) {

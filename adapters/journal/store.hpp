@@ -71,6 +71,11 @@ Attempt open_store(const std::filesystem::path& path, Access access, rocksdb::WA
 Result<std::optional<Snapshot>> snapshot_of(const Store& store, EventSeq not_after);
 Result<void> visit_records(const Store& store, EventSeq from, const Visit& visit);
 
+// Each start of an agent leaves a small table file, and a reader must open all of them at once.
+// Rewrites the records when there are many more files than `content` needs, and the disk has room.
+// A failure loses nothing, and the next start tries again.
+void merge_small_tables(Store& store, Bytes content);
+
 rocksdb::Status write_synced(Store& store, rocksdb::WriteBatch& batch);
 
 }  // namespace quorate::journal

@@ -88,6 +88,14 @@ TEST_F(JournalFiles, ReopeningManyTimesContinuesTheChain) {
     EXPECT_EQ(Records(*Open().journal), Payloads(1, 30));
 }
 
+TEST_F(JournalFiles, ReopeningManyTimesLeavesFewTables) {
+    for (int i = 0; i < 40; ++i)
+        Append(*Open().journal, 3);
+    const auto is_table = [](const fs::path& file) { return file.extension() == ".sst"; };
+    EXPECT_LE(std::count_if(fs::directory_iterator(Path()), {}, is_table), 10);
+    EXPECT_EQ(Records(*Open().journal), Payloads(1, 120));
+}
+
 TEST_F(JournalFiles, ReadingStartsWhereAskedAndStopsOnRequest) {
     const Opened opened = Open();
     Append(*opened.journal, 10);

@@ -39,9 +39,9 @@ class Upgrade : public testing::Test {
     }
 
     fs::path path() const { return directory_ / "journal"; }
-    void open(const std::string& release) {
+    void open(const std::string& release, Bytes max = room) {
         journal_.reset();
-        auto opened = Journaling::open(path(), owner_, release, room, now);
+        auto opened = Journaling::open(path(), owner_, release, max, now);
         ASSERT_TRUE(opened) << opened.error().what;
         journal_ = std::move(opened->journal);
         state_ = std::move(opened->state);
@@ -125,11 +125,7 @@ TEST_F(Upgrade, ADifferenceWithinOneReleaseIsStillDamage) {
 TEST_F(Upgrade, AfterASnapshotTheReleaseIsNamedAgain) {
     open("0.2.0 b");
     live();
-    journal_.reset();
-    auto small = Journaling::open(path(), owner_, "0.2.0 b", Bytes{16}, now);  // a tiny limit
-    ASSERT_TRUE(small) << small.error().what;
-    journal_ = std::move(small->journal);
-    state_ = std::move(small->state);
+    open("0.2.0 b", Bytes{16});  // a tiny limit
     live();
     EXPECT_EQ(journal_->keep(state_), "");
     EXPECT_GT(journal_->source().first(), EventSeq{old_records_});
@@ -137,6 +133,19 @@ TEST_F(Upgrade, AfterASnapshotTheReleaseIsNamedAgain) {
     live();
     open("0.2.0 b");
     EXPECT_NE(note_.find("the decision differs"), std::string::npos) << note_;
+}
+
+using CrashLoop = Upgrade;
+
+// No life is long enough for a snapshot of its own.
+TEST_F(CrashLoop, TheJournalIsStillPruned) {
+    for (int life = 0; life < 500; ++life) {
+        open("0.2.0 b", Bytes{128 << 10});
+        live();
+        ASSERT_EQ(journal_->keep(state_), "");
+        if (journal_->source().first() > EventSeq{1}) return;
+    }
+    FAIL() << "the journal still has its first record";
 }
 
 }  // namespace
