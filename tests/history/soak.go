@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -38,8 +40,9 @@ const (
 	roomInLog = 64 << 10
 )
 
-// These limits are small, so that a soak can reach them.
-var soakSettings = []string{"journal_bytes_max=1MiB", "quota=128MiB", "backup_schedule=5m"}
+// These limits are small, so that a soak can reach them. The short delay is for fillJournals.
+var soakSettings = []string{"journal_bytes_max=1MiB", "quota=128MiB", "backup_schedule=5m",
+	"agent_backoff_max=200ms"}
 
 // Writers overwrite a fixed set of keys with rising numbers, about 50 times a second in all.
 type Writers struct {
@@ -119,7 +122,46 @@ func (c *Cluster) fillLogs(replicas int) {
 	}
 }
 
+// fillJournals kills the agents again and again, until each journal has been pruned. The steps of a
+// soak take more than an hour to get there, and would show a journal that only grows.
+func (r *Round) fillJournals() bool {
+	const restartsMax = 1000
+	records := func(ordinal int) (first, last int) {
+		path := filepath.Join(r.cluster.volume(ordinal), "journal")
+		// A journal that is being opened may be unreadable, and then counts as empty.
+		output, _ := exec.Command(r.cluster.program, "journal", "verify", path).Output()
+		_, text, _ := strings.Cut(string(output), ": ")
+		_, _ = fmt.Sscanf(text, "records %d to %d", &first, &last)
+		return first, last
+	}
+	for restarts := range restartsMax {
+		pruned := 0
+		for ordinal := range r.size {
+			first, before := records(ordinal)
+			if first > 1 {
+				pruned++
+				continue
+			}
+			killed := r.cluster.pid("agent", ordinal)
+			killAndAwait(killed)
+			eventually(time.Minute, func() bool {
+				_, last := records(ordinal)
+				return last > before && !slices.Contains([]int{0, killed}, r.cluster.pid("agent", ordinal))
+			})
+		}
+		if pruned == r.size {
+			r.log("all journals were pruned after %d restarts of their agents", restarts)
+			return true
+		}
+	}
+	r.broken(staysFlat, "a journal was not pruned in %d restarts of its agent", restartsMax)
+	return false
+}
+
 func (r *Round) soak(random *rand.Rand) {
+	if !r.fillJournals() {
+		return
+	}
 	r.cluster.fillLogs(r.size)
 	// An agent reads the size of a log only when it opens it.
 	if !r.playStep(parseStep("kill-agents"), random) {

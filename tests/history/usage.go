@@ -31,9 +31,10 @@ var resources = []Resource{
 	{name: "supervisor MiB", slack: 1}, {name: "supervisor files", slack: 2},
 	{name: "agent MiB", slack: 2}, {name: "agent files", slack: 2}, {name: "agent threads", slack: 2},
 	{name: "backup MiB", slack: 2}, {name: "backup files", slack: 2},
-	// Each start of an agent adds table files, of which RocksDB keeps at most 32 open. It allocates
-	// up to 8 MiB ahead, beyond journal_bytes_max.
-	{name: "open table files", limit: 32}, {name: "journal MiB", limit: 1 + 8},
+	// RocksDB allocates up to 8 MiB ahead, beyond journal_bytes_max. The lengths of its files are
+	// without that, and so show a small growth.
+	{name: "journal MiB", limit: 1 + 8}, {name: "journal length KiB", slack: 64},
+	{name: "open table files", slack: 4},
 	{name: "set-aside MiB", slack: 1},
 	{name: "etcd.log MiB", limit: 3 * etcdLogMiB}, {name: "agent.log MiB", limit: 3 * agentLogMiB},
 	{name: "other logs MiB", slack: 1},
@@ -83,6 +84,8 @@ func (c *Cluster) usage() Usage {
 	for ordinal := range replicasMax {
 		of := func(pattern string) float64 { return mebibytes(c.volume(ordinal), pattern) }
 		usage.note("journal MiB", of("journal*"))
+		usage.note("journal length KiB",
+			sumOverFiles(c.volume(ordinal), "journal*", fs.FileInfo.Size)/(1<<10))
 		usage.note("set-aside MiB", of("set-aside"))
 		usage.note("etcd.log MiB", of("log/etcd*"))
 		usage.note("agent.log MiB", of("log/agent*.log"))
@@ -95,12 +98,17 @@ func (c *Cluster) usage() Usage {
 }
 
 // mebibytes returns the space that the matching files and folders take.
-func mebibytes(parent, pattern string) (sum float64) {
+func mebibytes(parent, pattern string) float64 {
+	allocated := func(file fs.FileInfo) int64 { return file.Sys().(*syscall.Stat_t).Blocks * 512 }
+	return sumOverFiles(parent, pattern, allocated) / (1 << 20)
+}
+
+func sumOverFiles(parent, pattern string, size func(fs.FileInfo) int64) (sum float64) {
 	for _, match := range must(filepath.Glob(filepath.Join(parent, pattern))) {
 		// Files come and go during the walk.
 		_ = filepath.Walk(match, func(_ string, file fs.FileInfo, err error) error {
 			if err == nil {
-				sum += float64(file.Sys().(*syscall.Stat_t).Blocks) * 512 / (1 << 20)
+				sum += float64(size(file))
 			}
 			return nil
 		})
