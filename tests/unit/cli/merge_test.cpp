@@ -250,6 +250,28 @@ TEST(Render, ShowsIdsOnlyIfAskedTo) {
     }
 }
 
+std::string status_with_releases(const std::vector<std::pair<std::string, std::string>>& releases) {
+    ClusterStatus status = merge(desired(3), answers(3));
+    for (std::size_t i = 0; i < releases.size(); ++i)
+        std::tie(status.members[i].etcd_version, status.members[i].storage_version) = releases[i];
+    return render_status(status, Colour::none);
+}
+
+TEST(Render, NamesBothWaysOutOfAPreparedDowngrade) {
+    const std::string text =
+        status_with_releases({{"3.7.3", "3.6"}, {"3.7.3", "3.6"}, {"3.7.2", "3.6"}});
+    EXPECT_NE(text.find("to go on: quorate upgrade --etcd 3.6\n"), std::string::npos) << text;
+    EXPECT_NE(text.find("to cancel it: quorate upgrade --etcd 3.7\n"), std::string::npos) << text;
+}
+
+TEST(Render, TakesNoOtherReleasesForAPreparedDowngrade) {
+    for (const std::string& text :
+         {status_with_releases({{"3.7.3", "3.7"}, {"3.7.3", "3.7"}, {"3.7.3", "3.7"}}),
+          status_with_releases({{"3.7.3", "3.6"}, {"3.7.3", "3.6"}, {"3.6.16", "3.6"}}),
+          status_with_releases({{"3.5.35", ""}, {"3.5.35", ""}, {"3.5.35", ""}})})
+        EXPECT_EQ(text.find("downgrade"), std::string::npos) << text;
+}
+
 TEST(Render, ShowsLeaderAndLag) {
     const std::string text = render_status(merge(desired(3), answers(3)), Colour::none);
     EXPECT_NE(text.find("quorate-1  leader  serving  yes    0    5"), std::string::npos) << text;

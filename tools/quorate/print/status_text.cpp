@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/word_for.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/slow_disks.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -292,6 +293,26 @@ std::string render_space(const agent::ClusterStatus& status) {
            render_forecast(status);
 }
 
+// A prepared downgrade looks like the first seconds after an upgrade
+// (docs/etcd-facts.md#downgrades).
+std::string render_downgrade(const agent::ClusterStatus& status) {
+    if (status.phase != Phase::steady || status.members.empty()) return {};
+    const auto releases_of = [](const MemberReport& member) {
+        return std::pair(minor_text(parse_version(member.etcd_version)), member.storage_version);
+    };
+    const auto releases = releases_of(status.members.front());
+    const auto& [running, stored] = releases;
+    if (stored.empty() || parse_version(stored) >= parse_version(running) ||
+        std::ranges::count(status.members, releases, releases_of) < std::ssize(status.members))
+        return {};
+    const auto upgrade_to = [&](const std::string& release) {
+        return command_line(status.prompt, agent::verb_action({"upgrade", "--etcd", release}));
+    };
+    return "etcd " + running + " has data in the format of " + stored +
+           "; unless it was just upgraded, a downgrade is prepared\n  to go on: " +
+           upgrade_to(stored) + "\n  to cancel it: " + upgrade_to(running) + "\n";
+}
+
 std::string render_others(const std::vector<agent::OtherMember>& others) {
     std::string text;
     for (const agent::OtherMember& other : others)
@@ -373,7 +394,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     std::string text = render_summary(status, colour);
     if (detail == Detail::verbose) text += render_ids(status);
     text += member_table(status.members, status.prompt.is_on_server, detail);
-    text += render_operation(status);
+    text += render_operation(status) + render_downgrade(status);
     text += detail == Detail::brief ? render_forecast(status) : render_space(status) + growth;
     text += render_others(status.other_members);
     text += render_unresolved(status.members);

@@ -211,7 +211,10 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         if (auto ready = prepare_first_step(*target, *status, path, minutes(5)); !ready)
             return target->print_failure(ready.error());
     if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
-        std::cout << "every replica runs etcd " << arguments.release << std::endl;
+        std::cout << "every replica runs etcd " << arguments.release
+                  << (arguments.only_plans ? "; without --plan, this cancels a prepared downgrade"
+                                           : "")
+                  << std::endl;
         return Exit::ok;
     }
     for (std::size_t i = 0; i < path.steps.size(); ++i)
@@ -225,7 +228,7 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     }
     if (path.goes_back) {
         const std::string now = minor_text(minor_after(path.steps.front()));
-        std::cout << "etcd has converted its data, which status does not show; to stay with " << now
+        std::cout << "etcd has converted its data; to stay with " << now
                   << " after all, run: " << target->command("upgrade", " --etcd " + now) << "\n";
     }
     std::cout
