@@ -22,6 +22,8 @@ std::string json_line(const Json& json) { return json.dump(-1, ' ', false, repla
 
 std::string json_lines(const Json& json) { return json.dump(2, ' ', false, replace); }
 
+bool is_utf8(const std::string& text) { return json_in(json_line(text)) == Json(text); }
+
 std::string plain_text(const Json& value) {
     return value.is_string() ? value.get<std::string>() : json_line(value);
 }

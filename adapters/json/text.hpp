@@ -15,6 +15,9 @@ std::string json_line(const nlohmann::json& json);
 // Indented, for people.
 std::string json_lines(const nlohmann::json& json);
 
+// Only such a text is read back from JSON as it was written.
+bool is_utf8(const std::string& text);
+
 // A string as it is, without quotes; anything else as JSON.
 std::string plain_text(const nlohmann::json& value);
 

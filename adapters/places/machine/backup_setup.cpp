@@ -13,6 +13,7 @@
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/warn.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/object_store/check.hpp"
 #include "adapters/object_store/program_filter.hpp"
@@ -124,6 +125,9 @@ void apply_backup_change(const BackupChange& change, BackupSettings& settings) {
 }
 
 Result<void> check_backup_values(const BackupSettings& settings) {
+    // The settings are saved as JSON, and would name another directory.
+    if (!is_utf8(settings.store))
+        return refused("is not UTF-8; rename it, or give a link to it", settings.store);
     if (!settings.schedule.empty())
         if (auto schedule = backup::parse_schedule(settings.schedule); !schedule)
             return refused(text_of(schedule.error()), "backup_schedule");
