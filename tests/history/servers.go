@@ -36,7 +36,8 @@ func shell(script string) {
 
 // makeMachines is called once, within the namespaces that `run` has made.
 func makeMachines() {
-	shell(fmt.Sprintf(`mkdir -p /run/netns; mount -t tmpfs history /run/netns
+	// A mount on /run/netns would vanish when another program removes that empty directory.
+	shell(fmt.Sprintf(`mount -t tmpfs history /run; mkdir /run/netns
 		ip link add %[1]s address 02:00:00:00:00:fe up type bridge
 		ip address add 10.77.0.254/24 dev %[1]s`, bridge))
 	for ordinal := range replicasMax {
