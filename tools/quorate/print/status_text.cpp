@@ -159,6 +159,26 @@ std::string member_table(const MemberReports& members, bool has_own_names, Detai
     return render_table(rows);
 }
 
+// A prepared downgrade looks like the first seconds after an upgrade
+// (docs/etcd-facts.md#downgrades).
+std::string render_downgrade(const agent::ClusterStatus& status) {
+    if (status.phase != Phase::steady || status.members.empty()) return {};
+    const auto releases_of = [](const MemberReport& member) {
+        return std::pair(minor_text(parse_version(member.etcd_version)), member.storage_version);
+    };
+    const auto releases = releases_of(status.members.front());
+    const auto& [running, stored] = releases;
+    if (stored.empty() || parse_version(stored) >= parse_version(running) ||
+        std::ranges::count(status.members, releases, releases_of) < std::ssize(status.members))
+        return {};
+    const auto upgrade_to = [&](const std::string& release) {
+        return command_line(status.prompt, agent::verb_action({"upgrade", "--etcd", release}));
+    };
+    return "etcd " + running + " has data in the format of " + stored +
+           "; unless it was just upgraded, a downgrade is prepared\n  to go on: " +
+           upgrade_to(stored) + "\n  to cancel it: " + upgrade_to(running) + "\n";
+}
+
 }  // namespace
 
 MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
@@ -221,7 +241,7 @@ std::string render_unresolved(const MemberReports& members) {
 }
 
 std::string render_troubles(const agent::ClusterStatus& status) {
-    std::string text;
+    std::string text = render_downgrade(status);
     for (const MemberReport& member : status.members) {
         if (!member.agent) continue;
         const auto add = [&](const NextStep& trouble) {
@@ -291,26 +311,6 @@ std::string render_forecast(const agent::ClusterStatus& status) {
 std::string render_space(const agent::ClusterStatus& status) {
     return render_quota(status.members) + render_compactor(status.members) +
            render_forecast(status);
-}
-
-// A prepared downgrade looks like the first seconds after an upgrade
-// (docs/etcd-facts.md#downgrades).
-std::string render_downgrade(const agent::ClusterStatus& status) {
-    if (status.phase != Phase::steady || status.members.empty()) return {};
-    const auto releases_of = [](const MemberReport& member) {
-        return std::pair(minor_text(parse_version(member.etcd_version)), member.storage_version);
-    };
-    const auto releases = releases_of(status.members.front());
-    const auto& [running, stored] = releases;
-    if (stored.empty() || parse_version(stored) >= parse_version(running) ||
-        std::ranges::count(status.members, releases, releases_of) < std::ssize(status.members))
-        return {};
-    const auto upgrade_to = [&](const std::string& release) {
-        return command_line(status.prompt, agent::verb_action({"upgrade", "--etcd", release}));
-    };
-    return "etcd " + running + " has data in the format of " + stored +
-           "; unless it was just upgraded, a downgrade is prepared\n  to go on: " +
-           upgrade_to(stored) + "\n  to cancel it: " + upgrade_to(running) + "\n";
 }
 
 std::string render_others(const std::vector<agent::OtherMember>& others) {
@@ -394,7 +394,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     std::string text = render_summary(status, colour);
     if (detail == Detail::verbose) text += render_ids(status);
     text += member_table(status.members, status.prompt.is_on_server, detail);
-    text += render_operation(status) + render_downgrade(status);
+    text += render_operation(status);
     text += detail == Detail::brief ? render_forecast(status) : render_space(status) + growth;
     text += render_others(status.other_members);
     text += render_unresolved(status.members);

@@ -48,7 +48,7 @@ std::string render_space(const agent::ClusterStatus& status);
 std::string render_unresolved(const MemberReports& members);
 
 // A line for each member whose etcd does not stay up, whose certificate ends soon, or whose stop is
-// deferred.
+// deferred. Before them, a downgrade that is prepared.
 std::string render_troubles(const agent::ClusterStatus& status);
 
 // A line for each member of etcd that belongs to no replica.
