@@ -215,9 +215,21 @@ bool Supervisor::may_be_signalled(std::uint32_t ordinal) const {
     return api::Client(layout_.socket(Ordinal{ordinal})).status(ready_deadline).has_value();
 }
 
+// The agent of a new leader may be the last one whose probe shows that. So this takes the leader
+// from the view that has the newest term.
 void Supervisor::find_leader() {
-    for (const agent::AgentStatus& answer : agent::ask_status(layout_))
-        if (answer.self.leader) leader_ = answer.self.ordinal.value;
+    using agent::MemberReport;
+    Term newest;
+    for (const agent::AgentStatus& answer : agent::ask_status(layout_)) {
+        const agent::MemberReports& members = answer.view.members;
+        const auto leader = std::ranges::find(members, true, &MemberReport::leader);
+        if (leader == members.end()) continue;
+        const Term term =
+            std::ranges::max_element(members, {}, &MemberReport::raft_term)->raft_term;
+        if (term < newest) continue;
+        newest = term;
+        leader_ = leader->ordinal.value;
+    }
     leader_stops_at_ = Clock::now() + followers_lead;
 }
 
