@@ -212,7 +212,7 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
             return target->print_failure(ready.error());
     if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
         std::cout << "every replica runs etcd " << arguments.release
-                  << (arguments.only_plans ? "; without --plan, this cancels a prepared downgrade"
+                  << (arguments.only_plans ? "; without --plan, this cancels any prepared downgrade"
                                            : "")
                   << std::endl;
         return Exit::ok;
