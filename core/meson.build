@@ -42,7 +42,7 @@ consensus_args = gcc ? ['-Wno-maybe-uninitialized'] : []
 # Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
 core_consensus = static_library('core_consensus',
   'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
-  'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/hand_over.cpp',
+  'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/hand_over.cpp', 'consensus/give_up.cpp',
   include_directories: root, link_with: core_rules, override_options: in_eights, cpp_args: consensus_args,
   dependencies: pure)
 

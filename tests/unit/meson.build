@@ -27,7 +27,7 @@ test('core', executable('core_test',
   include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
-  'core/consensus/servers_test.cpp', 'core/consensus/hand_over_test.cpp',
+  'core/consensus/servers_test.cpp', 'core/consensus/hand_over_test.cpp', 'core/consensus/give_up_test.cpp',
   include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',

@@ -8,6 +8,7 @@
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/server/shared_files.hpp"
+#include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
 #include "tools/quorate/remote/logs.hpp"
 
@@ -66,6 +67,21 @@ bool is_reached(const consensus::ServerView& view, Ordinal replica) {
 }
 
 using Doubts = std::map<Ordinal, peer::Doubt>;
+using GiveUpCause = consensus::GiveUpRefusal::Cause;
+
+consensus::SignsOfLife signs_of_life(const agent::MemberReports& members, const Doubts& doubts) {
+    consensus::SignsOfLife signs;
+    for (const MemberReport& member : members)
+        if (agent::serves_clients(member)) signs.serving.push_back(member.ordinal);
+    for (const auto& [replica, doubt] : doubts)
+        signs.untrusted.push_back(replica);
+    return signs;
+}
+
+std::string describe_unreachable(const consensus::ServerView& view, Ordinal serving) {
+    return "this server cannot reach server " + servers::names_of_servers(*view.state, {serving}) +
+           ", which serves";
+}
 
 std::string describe_doubt(const consensus::ServerView& view, Ordinal replica, peer::Doubt doubt) {
     const std::string* address = view.addresses.find(replica);
@@ -99,7 +115,9 @@ void name_silent_server(Finding& problem, const consensus::ServerView& view, con
 }
 
 // The last problem is the one to deal with first.
-std::optional<Finding> problem_of_servers(const consensus::ServerView& view, const Doubts& doubts) {
+std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
+                                          const agent::MemberReports& members,
+                                          const Doubts& doubts) {
     const StepAction leave_alone = agent::verb_action({"server", "leave", "--alone"});
     if (!view.original_at.empty())
         return Finding{Topic::quorum,
@@ -119,22 +137,31 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view, con
                        {"choose the side to keep. On each server of the other side, run this, and "
                         "then join again",
                         leave_alone}};
-    if (view.missing.empty()) return std::nullopt;
-    // A server that answers is not lost, and may have a majority: it must not be given up.
-    for (const Ordinal replica : view.missing)
-        if (const auto doubt = doubts.find(replica); doubt != doubts.end())
-            return Finding{
-                Topic::quorum,
-                {},
-                {},
-                describe_doubt(view, replica, doubt->second),
-                "keeps all data, and starts no etcd here",
-                doubt->second == peer::Doubt::expired
-                    ? NextStep{"correct the clock here, or run quorate status on that server"}
-                    : NextStep{
-                          "run quorate status there. If your cluster serves, this disk is from "
-                          "before a rotation of the CA: run this, and then join again",
-                          leave_alone}};
+    // The advice to give servers up is only given where the command would follow it.
+    const auto refusal =
+        consensus::refusal_of_give_up(view.missing, view, signs_of_life(members, doubts));
+    if (refusal && refusal->cause == GiveUpCause::server_serves)
+        return Finding{Topic::quorum,
+                       {},
+                       {},
+                       describe_unreachable(view, refusal->server),
+                       "keeps calling it",
+                       {"repair the network between the two"}};
+    if (refusal && refusal->cause == GiveUpCause::server_is_untrusted) {
+        const peer::Doubt doubt = doubts.at(refusal->server);
+        return Finding{
+            Topic::quorum,
+            {},
+            {},
+            describe_doubt(view, refusal->server, doubt),
+            "keeps all data, and starts no etcd here",
+            doubt == peer::Doubt::expired
+                ? NextStep{"correct the clock here, or run quorate status on that server"}
+                : NextStep{"run quorate status there. If your cluster serves, this disk is from "
+                           "before a rotation of the CA: run this, and then join again",
+                           leave_alone}};
+    }
+    if (refusal) return std::nullopt;
     return Finding{
         Topic::quorum,
         {},
@@ -147,24 +174,6 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view, con
          "for good",
          agent::verb_action(
              {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
-}
-
-// A majority that others have must not be given up from here.
-std::optional<Finding> problem_of_own_network(const consensus::ServerView& view,
-                                              const ClusterStatus& status) {
-    const auto serves = [&](const MemberReport& member) {
-        return std::ranges::count(view.missing, member.ordinal) > 0 &&
-               agent::serves_clients(member);
-    };
-    const auto member = std::ranges::find_if(status.members, serves);
-    if (member == status.members.end() || !view.split_from.empty() || !view.original_at.empty())
-        return std::nullopt;
-    return Finding{Topic::quorum,
-                   {},
-                   {},
-                   "this server cannot reach server " + member->name + ", which serves",
-                   "keeps calling it",
-                   {"repair the network between the two"}};
 }
 
 // Quorate never writes the files of an owner. Each machine reports its own.
@@ -301,9 +310,7 @@ Result<ClusterStatus> ServerRemote::status() {
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else
         add_former_addresses(status);
-    auto problem = problem_of_own_network(*view, status);
-    if (!problem) problem = problem_of_servers(*view, doubts());
-    if (problem) {
+    if (const auto problem = problem_of_servers(*view, status.members, doubts())) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
                       [](const Finding& one) { return one.topic == Topic::quorum; });
@@ -315,13 +322,32 @@ Result<ClusterStatus> ServerRemote::status() {
     return status;
 }
 
-std::optional<std::string> ServerRemote::sign_of_life(const consensus::ServerView& view) {
-    if (const auto seen = status())
-        if (const auto problem = problem_of_own_network(view, *seen)) return problem->what;
-    for (const auto& [replica, doubt] : doubts())
-        if (std::ranges::count(view.missing, replica) > 0)
-            return describe_doubt(view, replica, doubt);
-    return std::nullopt;
+std::optional<std::string> ServerRemote::refusal_of_give_up(const std::vector<Ordinal>& lost,
+                                                            const consensus::ServerView& view) {
+    const auto seen = status();
+    if (!seen) return text_of(seen.error()) + ", so none was given up";
+    const Doubts untrusted = doubts();
+    const auto refusal =
+        consensus::refusal_of_give_up(lost, view, signs_of_life(seen->members, untrusted));
+    if (!refusal) return std::nullopt;
+    const std::string still_runs = ", so none was given up; run " + command("status") +
+                                   ", or switch that server off and repeat this";
+    switch (refusal->cause) {
+        case GiveUpCause::majority_answers:
+            return "a majority of the servers answers, so none was given up; for a lost server, "
+                   "run " +
+                   command("server remove NAME");
+        case GiveUpCause::others_are_missing:
+            return "you named " + servers::names_of_servers(*view.state, lost) +
+                   ", and the missing servers are " +
+                   servers::names_of_servers(*view.state, view.missing) +
+                   "; name all of these and no other, or bring one back";
+        case GiveUpCause::server_serves:
+            return describe_unreachable(view, refusal->server) + still_runs;
+        case GiveUpCause::server_is_untrusted:
+            break;
+    }
+    return describe_doubt(view, refusal->server, untrusted.at(refusal->server)) + still_runs;
 }
 
 Result<std::string> ServerRemote::request(Ordinal agent, const std::string& operation) const {
@@ -335,11 +361,11 @@ Result<std::string> ServerRemote::cancel(Ordinal agent, OperationId operation) c
 }
 
 Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
-    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view, {})) {
+    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view, {}, {})) {
         // Other threads may be using the doors of this object.
         ServerRemote caller(layout());
-        caller.ask_agents();
-        const Finding problem = *problem_of_servers(*view, caller.doubts());
+        const ClusterStatus seen = QUORATE_TRY(caller.status());
+        const Finding problem = *problem_of_servers(*view, seen.members, caller.doubts());
         return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
     }
     if (is_here(agent)) return MachineRemote::recovery_plan(agent);

@@ -27,8 +27,10 @@ class ServerRemote final : public MachineRemote {
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     std::unique_ptr<Logs> logs() const override;
 
-    // Says what shows that one of the servers that the view lists as missing still runs.
-    std::optional<std::string> sign_of_life(const consensus::ServerView& view);
+    // Calls the other servers, and says why those of `lost` must not be given up, with the next
+    // step.
+    std::optional<std::string> refusal_of_give_up(const std::vector<Ordinal>& lost,
+                                                  const consensus::ServerView& view);
 
     // To the server of another replica. Several threads may call, each for its own replica.
     Result<std::string> post(Ordinal replica, std::string_view path, std::string body,

@@ -178,21 +178,8 @@ Exit give_up_servers(const machine::Layout& layout, const std::vector<std::strin
     }
     std::ranges::sort(takeover.lost);
     ServerRemote target(layout);
-    if (view->missing.empty())
-        return fail(Exit::refused,
-                    "a majority of the servers answers, so none was given up; for a "
-                    "lost server, run " +
-                        target.command("server remove NAME"));
-    if (takeover.lost != view->missing)
-        return fail(Exit::refused, "you named " + servers::names_of_servers(state, takeover.lost) +
-                                       ", and the missing servers are " +
-                                       servers::names_of_servers(state, view->missing) +
-                                       "; name all of these and no other, or bring one back");
-    // Servers that run may have a majority among themselves, and the cluster would be split.
-    if (const auto sign = target.sign_of_life(*view))
-        return fail(Exit::refused, *sign + ", so none was given up; run " +
-                                       target.command("status") +
-                                       ", or switch that server off and repeat this");
+    if (const auto refusal = target.refusal_of_give_up(takeover.lost, *view))
+        return fail(Exit::refused, *refusal);
     if (const auto after = servers::make_change(layout, takeover, roster_deadline); !after)
         return not_changed(target, "giving up " + servers::names_of_servers(state, takeover.lost),
                            after.error());

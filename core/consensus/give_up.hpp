@@ -1,0 +1,31 @@
+// Whether a person may give up the servers that are missing. If those still run, they may have a
+// majority among themselves, and the change TakeOver would split the cluster. The participant knows
+// only that they are silent, so the command also looks for signs of life.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "core/consensus/protocol.hpp"
+
+namespace quorate::consensus {
+
+// What calls to the other servers have shown, by replica. They may name servers that are not
+// missing.
+struct SignsOfLife {
+    std::vector<Ordinal> serving;    // its member serves clients
+    std::vector<Ordinal> untrusted;  // it answers, with a certificate that is not trusted
+};
+
+struct GiveUpRefusal {
+    enum class Cause { majority_answers, others_are_missing, server_serves, server_is_untrusted };
+    Cause cause;
+    Ordinal server = no_replica;  // for the last two causes
+    bool operator==(const GiveUpRefusal&) const = default;
+};
+
+// `lost`: the servers that the person has named, in any order. nullopt: they may be given up.
+std::optional<GiveUpRefusal> refusal_of_give_up(const std::vector<Ordinal>& lost,
+                                                const ServerView& view, const SignsOfLife& signs);
+
+}  // namespace quorate::consensus
