@@ -22,7 +22,8 @@ class DeletedOnSignal {
 
 // From now on SIGINT, SIGTERM, SIGHUP and SIGPIPE delete those paths, and then end the process as
 // before. Signals that are ignored stay ignored. Call it at the start of main(): a verb that stops
-// in an orderly way replaces the handlers with its own.
-void delete_temporary_files_on_signals();
+// in an orderly way replaces the handlers with its own. `at_the_end` runs in the handler, so it
+// must be async-signal-safe.
+void delete_temporary_files_on_signals(void (*at_the_end)() = nullptr);
 
 }  // namespace quorate

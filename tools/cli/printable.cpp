@@ -48,7 +48,7 @@ class Filter final : public std::streambuf {
     int sync() override { return target_->pubsync(); }
 
     bool write(std::string_view piece) {
-        show_transient_line("");
+        erase_transient_line();
         const std::string text = printable_.next(piece);
         const auto size = static_cast<std::streamsize>(text.size());
         return target_->sputn(text.data(), size) == size;
@@ -104,10 +104,17 @@ std::streambuf* unfiltered(const std::ostream& stream) {
 }
 
 void show_transient_line(std::string_view line) {
-    if (!has_transient_line.exchange(!line.empty()) && line.empty()) return;
+    if (line.empty()) return erase_transient_line();
+    has_transient_line = true;
     const std::string text =
         "\r" + Printable().next(without_line_ends(std::string(line))) + "\x1b[K";
     std::ignore = ::write(STDERR_FILENO, text.data(), text.size());  // only a person misses it
+}
+
+void erase_transient_line() {
+    constexpr std::string_view erase = "\r\x1b[K";
+    if (has_transient_line.exchange(false))
+        std::ignore = ::write(STDERR_FILENO, erase.data(), erase.size());
 }
 
 }  // namespace quorate::cli

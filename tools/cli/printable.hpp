@@ -28,5 +28,7 @@ std::streambuf* unfiltered(const std::ostream& stream);
 // Shows a line on stderr, which must be a terminal, until such a stream prints anything or until
 // the next call. An empty one only takes the last away.
 void show_transient_line(std::string_view line);
+// Does nothing if none is shown. A signal handler may call it.
+void erase_transient_line();
 
 }  // namespace quorate::cli

@@ -6,6 +6,7 @@
 
 #include "adapters/base/deleted_on_signal.hpp"
 #include "tools/cli/command_line.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/checkup/check.hpp"
 #include "tools/quorate/checkup/usage.hpp"
@@ -62,7 +63,7 @@ void add_verbs(const quorate::cli::Verb& program) {
 int main(int argc, char** argv) {
     using namespace quorate::cli;
     use_private_umask();
-    quorate::delete_temporary_files_on_signals();
+    quorate::delete_temporary_files_on_signals(erase_transient_line);
     show_transfers();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);

@@ -1,6 +1,10 @@
 // What a person sees on a terminal: the live view, and the bar of long work.
 #include <gmock/gmock.h>
 
+#include <csignal>
+
+#include "adapters/base/deleted_on_signal.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/cli/wrap.hpp"
 #include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/progress_bar.hpp"
@@ -66,6 +70,18 @@ TEST(ProgressBar, NeverReachesTheLastColumn) {
     for (std::size_t columns = 1; columns < 90; ++columns)
         EXPECT_LT(width_of(render_bar(std::string(70, 'x'), {9, 3, 1, seconds(1)}, columns)),
                   columns);
+}
+
+void be_interrupted_amid_a_bar() {
+    std::signal(SIGINT, SIG_DFL);  // a shell ignores it in background jobs
+    delete_temporary_files_on_signals(erase_transient_line);
+    show_transient_line("copying");
+    std::raise(SIGINT);
+}
+
+TEST(ProgressBar, IsErasedWhenASignalEndsTheProcess) {
+    EXPECT_EXIT(be_interrupted_amid_a_bar(), testing::KilledBySignal(SIGINT),
+                EndsWith("copying\x1b[K\r\x1b[K"));
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ std::string render_bar(const std::string& title, const WorkDone& work, std::size
 }
 
 ProgressBar::~ProgressBar() {
-    if (!title_.empty()) show_transient_line("");
+    if (!title_.empty()) erase_transient_line();
 }
 
 void ProgressBar::show(const std::string& title, std::uint64_t done, std::uint64_t total) {
