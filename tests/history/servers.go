@@ -16,6 +16,8 @@ import (
 const (
 	serverToken = "the-token-of-this-history"
 	bridge      = "bridge0"
+	// As RestartPreventExitStatus in the unit. A removed server that is started again ends with it.
+	exitPreventsRestart = 2
 )
 
 // Servers holds what a cluster on several machines has beyond its files.
@@ -91,7 +93,7 @@ func (c *Cluster) startServer(ordinal int, first ...string) {
 				return
 			}
 			c.servers.processes.Store(ordinal, command.Process.Pid)
-			if command.Wait() == nil {
+			if command.Wait() == nil || command.ProcessState.ExitCode() == exitPreventsRestart {
 				return
 			}
 			if _, err := os.Stat(c.home(ordinal) + ".config/server.json"); err == nil {
