@@ -177,8 +177,9 @@ TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersThatServe) {
         said = at('c').quorate({"status"}).out;
         return said.find("cannot reach server a, which serves") != std::string::npos;
     });
-    said += at('c').quorate({"recover", "plan"}).err;
     EXPECT_EQ(said.find("give-up"), std::string::npos) << said;
+    expect_one_line(at('c').quorate({"recover", "plan"}), 5,
+                    {"which serves", "repair the network"});
     expect_one_line(at('c').quorate({"server", "give-up", "a", "b"}), 5, {"which serves"});
 }
 
