@@ -26,7 +26,7 @@ struct PathSlot {
     std::array<char, PATH_MAX> path;
 };
 std::array<PathSlot, paths_max> slots;
-std::atomic<void (*)()> last_act = nullptr;
+std::atomic<void (*)()> end_hook = nullptr;
 
 // Follows no link.
 void delete_tree_at(int parent, const char* name, int levels_left) {
@@ -51,7 +51,7 @@ void delete_paths_and_end(int number) {
     for (int pass = 0; pass < passes_max; ++pass)
         for (const PathSlot& slot : slots)
             if (slot.owner == ::getpid()) delete_tree_at(AT_FDCWD, slot.path.data(), levels_max);
-    if (const auto act = last_act.load()) act();
+    if (const auto hook = end_hook.load()) hook();
     ::signal(number, SIG_DFL);
     sigset_t only;
     ::sigemptyset(&only);
@@ -82,7 +82,7 @@ DeletedOnSignal::~DeletedOnSignal() {
 }
 
 void delete_temporary_files_on_signals(void (*at_the_end)()) {
-    last_act = at_the_end;
+    end_hook = at_the_end;
     struct sigaction action {};
     action.sa_handler = delete_paths_and_end;
     ::sigfillset(&action.sa_mask);
