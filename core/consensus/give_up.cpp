@@ -22,4 +22,10 @@ std::optional<GiveUpRefusal> refusal_of_give_up(const std::vector<Ordinal>& lost
     return std::nullopt;
 }
 
+bool are_given_up(const std::vector<Ordinal>& lost, const ServerView& view) {
+    return view.is_confirmed && view.missing.empty() &&
+           std::ranges::find_first_of(lost, view.acceptors) == lost.end() &&
+           std::ranges::find_first_of(lost, view.answering) == lost.end();
+}
+
 }  // namespace quorate::consensus

@@ -28,4 +28,8 @@ struct GiveUpRefusal {
 std::optional<GiveUpRefusal> refusal_of_give_up(const std::vector<Ordinal>& lost,
                                                 const ServerView& view, const SignsOfLife& signs);
 
+// The servers that answer have a majority, and none of `lost` counts for it or answers. That is the
+// result of a give-up, so one that is repeated has nothing left to do.
+bool are_given_up(const std::vector<Ordinal>& lost, const ServerView& view);
+
 }  // namespace quorate::consensus

@@ -29,6 +29,7 @@ struct FailingServers : Servers {
         await("a to give up b and c", [&] {
             return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
         });
+        EXPECT_NE(at('a').must({"server", "give-up", "b", "c"}).find("already"), std::string::npos);
         Ran plan;
         await("a plan", [&] {
             plan = at('a').quorate({"recover", "plan", "--output", "json"});

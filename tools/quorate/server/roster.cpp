@@ -8,6 +8,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
+#include "core/consensus/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -178,14 +179,16 @@ Exit give_up_servers(const machine::Layout& layout, const std::vector<std::strin
     }
     std::ranges::sort(takeover.lost);
     ServerRemote target(layout);
-    if (const auto refusal = target.refusal_of_give_up(takeover.lost, *view))
-        return fail(Exit::refused, *refusal);
-    if (const auto after = servers::make_change(layout, takeover, roster_deadline); !after)
-        return not_changed(target, "giving up " + servers::names_of_servers(state, takeover.lost),
-                           after.error());
-    std::cout << "the servers that answer go on without "
-              << servers::names_of_servers(state, takeover.lost)
-              << "; make sure that those are off, or that no client reaches them\n"
+    const std::string lost = servers::names_of_servers(state, takeover.lost);
+    const bool is_repeated = consensus::are_given_up(takeover.lost, *view);
+    if (!is_repeated) {
+        if (const auto refusal = target.refusal_of_give_up(takeover.lost, *view))
+            return fail(Exit::refused, *refusal);
+        if (const auto after = servers::make_change(layout, takeover, roster_deadline); !after)
+            return not_changed(target, "giving up " + lost, after.error());
+    }
+    std::cout << "the servers that answer " << (is_repeated ? "already " : "") << "go on without "
+              << lost << "; make sure that those are off, or that no client reaches them\n"
               << "etcd's data is unchanged. If etcd has no quorum, continue with: "
               << target.command("recover plan") << std::endl;
     return Exit::ok;

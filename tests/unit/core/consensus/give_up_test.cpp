@@ -51,5 +51,33 @@ TEST(GiveUp, IsAllowedWhileTheOtherSideOfASplitServes) {
     EXPECT_EQ(refusal_of_give_up({second, third}, view, {{third}, {}}), std::nullopt);
 }
 
+ServerView after_giving_up_two() {
+    ServerView view;
+    view.is_confirmed = true;
+    view.answering = view.acceptors = {here};
+    return view;
+}
+
+TEST(GiveUp, IsDoneOnceTheLostServersNoLongerCount) {
+    EXPECT_TRUE(are_given_up({second, third}, after_giving_up_two()));
+}
+
+TEST(GiveUp, IsNotDoneForAServerThatCountsOrAnswers) {
+    for (const auto list : {&ServerView::acceptors, &ServerView::answering}) {
+        ServerView view = after_giving_up_two();
+        (view.*list).push_back(third);
+        EXPECT_FALSE(are_given_up({second, third}, view));
+    }
+}
+
+TEST(GiveUp, IsNotDoneWithoutAMajority) {
+    ServerView unconfirmed = after_giving_up_two(), outnumbered = after_giving_up_two();
+    unconfirmed.is_confirmed = false;
+    outnumbered.missing = {second};
+    outnumbered.acceptors = {here, second};
+    EXPECT_FALSE(are_given_up({third}, unconfirmed));
+    EXPECT_FALSE(are_given_up({third}, outnumbered));
+}
+
 }  // namespace
 }  // namespace quorate::consensus
