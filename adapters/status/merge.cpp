@@ -197,7 +197,12 @@ Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterVie
     if (view.stage != RecordStage::formed) return Phase::forming;
     for (const Phase work : {Phase::repairing, Phase::growing, Phase::shrinking})
         if (any_says(answers, work)) return work;
-    return is_complete ? Phase::steady : Phase::degraded;
+    if (!is_complete) return Phase::degraded;
+    // A server counts for the record's majority a moment after its member has begun to vote.
+    const auto counts = [&](const MemberReport& member) {
+        return known.acceptors.empty() || std::ranges::count(known.acceptors, member.ordinal) > 0;
+    };
+    return std::ranges::all_of(status.members, counts) ? Phase::steady : Phase::growing;
 }
 
 // Takes the operation from the newest record. The file counts only while no agent has read it.
@@ -310,8 +315,10 @@ std::optional<Ordinal> lease_holder_in(const Answers& answers) {
 }
 
 ClusterStatus merge(const Known& known, const Answers& answers) {
-    ClusterStatus status{
-        .desired = known.desired, .authority = known.authority, .vacant = known.vacant};
+    ClusterStatus status{.desired = known.desired,
+                         .authority = known.authority,
+                         .vacant = known.vacant,
+                         .acceptors = known.acceptors};
     add_operation(status, known, answers);
     if (answers.empty()) return status_of_files(known, std::move(status));
     const ClusterView& view = best_view(answers);

@@ -35,8 +35,9 @@ struct ClusterStatus {
     std::optional<Ordinal> backup_replica = {};  // whose agent runs the backup
     std::string backup_step = {};                // how to turn it on, while there is none
 
-    Prompt prompt = {};        // where the reader of this status types commands
-    std::uint32_t vacant = 0;  // as Desired::vacant
+    Prompt prompt = {};                   // where the reader of this status types commands
+    std::uint32_t vacant = 0;             // as Desired::vacant
+    std::vector<Ordinal> acceptors = {};  // as Known::acceptors
 };
 
 // None if their number is unknown.
@@ -53,6 +54,8 @@ struct Known {
     std::optional<ClusterRecord> record = {};
     std::vector<Ordinal> agents = {};  // replicas whose agent has a pid file
     std::uint32_t vacant = 0;          // as Desired::vacant
+    // The servers that count for the record's majority. Empty: no servers keep the record.
+    std::vector<Ordinal> acceptors = {};
 };
 
 // The replica that holds the lease, from the agents' answers, for when the lease cannot be read. An

@@ -227,6 +227,26 @@ TEST(Render, BeginsWithHowManyServeAndMayFail) {
     EXPECT_NE(summary().find("none may fail"), std::string::npos) << "it may still vote";
 }
 
+TEST(Render, LetsNoServerFailUntilTheThirdCountsForTheRecord) {
+    agent::Known known = desired(3);
+    const auto summary = [&] { return render_summary(merge(known, answers(3)), Colour::none); };
+    known.acceptors = {Ordinal{0}, Ordinal{1}};
+    EXPECT_TRUE(summary().starts_with("growing: 3 of 3 serve, none may fail")) << summary();
+    known.acceptors.push_back(Ordinal{2});
+    EXPECT_TRUE(summary().starts_with("healthy: 3 of 3 serve, one may fail")) << summary();
+}
+
+TEST(Render, LetsNoServerFailWhileAnotherServesWithoutItsAgent) {
+    agent::Known known = desired(3);
+    known.acceptors = {Ordinal{0}, Ordinal{1}, Ordinal{2}};
+    agent::ClusterStatus status = merge(known, answers(3));
+    status.members[2].agent.reset();
+    status.members[2].serves_without_agent = true;
+    status.members[2].ready = false;
+    EXPECT_NE(render_summary(status, Colour::none).find("3 of 3 serve, none may fail"),
+              std::string::npos);
+}
+
 TEST(Render, NamesAMissingQuorumInTheFirstLineOfAParkedCluster) {
     agent::ClusterStatus status = merge(desired(3), answers(3));
     status.phase = agent::Phase::parked;

@@ -29,6 +29,15 @@ std::string verdict_painted(const agent::ClusterStatus& status, Colour colour) {
     return painted(word_for(phase), is_grave ? "31" : "33", colour);
 }
 
+// How many servers may fail before the record has no majority. Without one, no etcd is started.
+std::size_t spare_acceptors(const agent::ClusterStatus& status) {
+    const auto answers = [&](const MemberReport& member) {
+        return member.agent && std::ranges::count(status.acceptors, member.ordinal) > 0;
+    };
+    const auto answering = static_cast<std::size_t>(std::ranges::count_if(status.members, answers));
+    return answering - std::min<std::size_t>(answering, quorum(status.acceptors.size()));
+}
+
 // A member whose role is not known may vote, and a voter of no replica may be down.
 std::string service_summary(const agent::ClusterStatus& status) {
     std::size_t serving = 0, serving_voters = 0, voters = 0;
@@ -46,7 +55,8 @@ std::string service_summary(const agent::ClusterStatus& status) {
     const std::string count = std::to_string(serving) + " of " + std::to_string(replicas) +
                               (serving == 1 ? " serves" : " serve");
     if (serving_voters < quorum(voters)) return count;
-    const std::size_t spare = serving_voters - quorum(voters);
+    std::size_t spare = serving_voters - quorum(voters);
+    if (!status.acceptors.empty()) spare = std::min(spare, spare_acceptors(status));
     return count + ", " +
            (spare == 0   ? "none"
             : spare == 1 ? "one"

@@ -293,6 +293,7 @@ Result<ClusterStatus> ServerRemote::status() {
     const consensus::SharedState& state = *view->state;
     agent::Known known{state.desired.size(), state.lease.holder, state.record};
     known.vacant = state.desired.vacant;
+    known.acceptors = view->acceptors;
     for (const auto& [replica, server] : state.servers)
         known.agents.push_back(replica);
     ClusterStatus status = cluster_status(layout(), known, answers);
