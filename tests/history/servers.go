@@ -117,6 +117,12 @@ func (c *Cluster) foundServers(etcd string, settings []string) (string, int) {
 	return c.run(commandTime, "backup", "enable", c.store)
 }
 
+// lastLines returns the end of what a server has printed.
+func (c *Cluster) lastLines(ordinal int) string {
+	text, _ := os.ReadFile(c.home(ordinal) + ".log")
+	return string(text[max(0, len(text)-300):])
+}
+
 // scaleServers stands for `quorate scale`: machines join or are removed, one after another.
 func (c *Cluster) scaleServers(limit time.Duration, size int, etcd string) (string, int) {
 	end := time.Now().Add(limit)
@@ -138,8 +144,12 @@ func (c *Cluster) scaleServers(limit time.Duration, size int, etcd string) (stri
 				"--token", serverToken, "--etcd", etcd, "--start-over")
 		}
 		// Each gets the lowest free replica.
-		if !eventually(time.Until(end), func() bool { return c.isServer(ordinal) }) {
-			return "", exitKilled
+		hasEnded := func() bool { return c.isServer(ordinal) || !c.keepsServer(ordinal) }
+		if !eventually(time.Until(end), hasEnded) {
+			return c.lastLines(ordinal), exitKilled
+		}
+		if !c.isServer(ordinal) {
+			return c.lastLines(ordinal), exitPreventsRestart
 		}
 	}
 	return c.run(time.Until(end), "wait", "--replicas", fmt.Sprint(size), "--timeout", "5m")
