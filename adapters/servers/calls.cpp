@@ -118,7 +118,8 @@ bool is_server_of_cluster(const peer::Shown& shown) {
 DoorClient::DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer)
     : pem_(certificate_files(layout, self), peer::End::client),
       judge_{[this, peer](const peer::Shown& shown) {
-          if (shown.distrust) doubt_ = shown.distrust->doubt;
+          // A machine that waits to join has no data, and a certificate that names no agent.
+          if (shown.distrust && peer::agent_named(shown.names)) doubt_ = shown.distrust->doubt;
           return is_server_of_cluster(shown) && (!peer || peer::agent_named(shown.names) == peer);
       }} {}
 

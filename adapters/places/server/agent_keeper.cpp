@@ -17,6 +17,8 @@ namespace {
 
 constexpr Span lived_well = seconds(10);   // running this long resets the back-off
 constexpr Span started_well = seconds(1);  // a sooner exit is no planned restart
+constexpr Span probe_pause = seconds(1);
+static_assert(probe_pause + agent::ask_deadline < AgentKeeper::service_age_max);
 constexpr std::int64_t probes_per_tuning = 60;
 
 agent::Choices choices_in(const machine::Layout& layout) {
@@ -142,7 +144,7 @@ void AgentKeeper::probe() {
             hooks_.probed(service);
             if (service.leads_from_a_slow_disk) tune();
             // Until this server is an acceptor, the record survives fewer failures than etcd.
-            const Span pause = service.voter == MemberId{} ? milliseconds(200) : seconds(1);
+            const Span pause = service.voter == MemberId{} ? milliseconds(200) : probe_pause;
             probe_timer_.set(pause, [this] { probe(); });
         });
     });

@@ -22,6 +22,8 @@ class AgentKeeper {
         std::string trouble = {};   // of a replica that is not ready; empty: none is known
         bool denies_agent = false;  // and serves its other clients
     };
+    // The last Service is no older than this: a pause, a probe that times out, and a margin.
+    static constexpr Span service_age_max = seconds(4);
     struct Hooks {
         std::function<void(const Service&)> probed;  // about once a second
         std::function<void(const std::string& line)> print_line;

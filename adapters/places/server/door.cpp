@@ -324,10 +324,11 @@ void Door::hand_over(const consensus::HandOver& change, const std::string& addre
 void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
                  const Reply& reply) {
     const consensus::ServerView view = replication_.view();
+    // This passes, and a server with a new disk must go on asking: no person starts it again.
     if (!view.is_confirmed || !view.missing.empty())
         return reply(
             {"no majority of the servers answers; see quorate status on server " + options_.name,
-             view.missing.empty()});
+             true});
     const auto plan = plan_admission(applicant, *view.state, self_, replication_.contacts(),
                                      unresponsive_after, clock::since_boot());
     if (const auto* refusal = std::get_if<consensus::AdmissionRefusal>(&plan))

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <future>
+#include <thread>
 #include <tuple>
 
 #include "adapters/base/loop.hpp"
@@ -17,6 +18,7 @@
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/places/server/server_place.hpp"
@@ -157,6 +159,24 @@ DoorAnswer answer_of(const Knock& knock, std::uint64_t own_boot) {
     return knock.answer->reply.boot == own_boot ? DoorAnswer::is_self : DoorAnswer::has_no_cluster;
 }
 
+// A port is also closed while its etcd or agent restarts, and the server learns of that late. So a
+// firewall is blamed only if the server still says that it serves when it must know better.
+Result<void> check_ports_of_door(const Knock& knock, const Token& token,
+                                 const ServerOptions& options) {
+    const auto closed_port = [&](const Knock& asked) {
+        return asked.answer && asked.answer->reply.serves
+                   ? first_closed_port(asked.door.host, ports_of_replica(options))
+                   : std::nullopt;
+    };
+    if (!closed_port(knock)) return {};
+    std::this_thread::sleep_for(std::chrono::microseconds(AgentKeeper::service_age_max.us));
+    const auto closed = closed_port(knock_at(knock.named, token, options.bind));
+    if (!closed) return {};
+    return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
+                       "; open that port",
+                   knock.named);
+}
+
 Result<void> check_hello(const Knock& knock, const Token& token, const ServerOptions& options) {
     const consensus::HelloReply& hello = knock.answer->reply;
     const std::string renew = "run quorate token create on that server";
@@ -173,13 +193,8 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
         return refused("its clock says " + utc_text(hello.wall) + ", and that of this machine " +
                            utc_text(own) + "; set the clocks, or certificates will be refused",
                        knock.named);
+    QUORATE_TRY(check_ports_of_door(knock, token, options));
     const Ports ports(options.port_base);
-    if (const auto closed = hello.serves
-                                ? first_closed_port(knock.door.host, ports_of_replica(options))
-                                : std::nullopt)
-        return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
-                           "; open that port",
-                       knock.named);
     // That server may have failed a moment ago, and then it is soon no longer named.
     for (const auto& [replica, address] : hello.others)
         if (first_closed_port(address, {ports.door}))

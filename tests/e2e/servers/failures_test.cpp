@@ -1,6 +1,7 @@
 // Servers lose power, addresses, disks and each other.
 #include <signal.h>
 
+#include "adapters/process/pid_file.hpp"
 #include "tests/e2e/servers/machines.hpp"
 
 namespace quorate::e2e {
@@ -196,6 +197,32 @@ TEST_F(LongFailingServers, JoinAgainWithANewDisk) {
         EXPECT_NE(member_id(at(name), at(name).name()), old_id);
     }
     expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, WaitWithANewDiskUntilAMajorityIsBack) {
+    form(3);
+    power_off("bc");
+    await("a to miss b and c",
+          [&] { return at('a').quorate({"status"}).out.find("give-up b c") != std::string::npos; });
+    fs::remove_all(at('c').dir());
+    start("c");
+    at('c').await_line("waiting: ");
+    rebuild_without_b_and_c();
+    at('c').await_line(" serves: ");
+}
+
+TEST_F(LongFailingServers, AdmitAMachineWhileTheirEtcdIsDown) {
+    form(1);
+    const Words invited = invitation(at('a'));
+    Machine& b = add_machine();
+    // The server asks its agent, so it goes on believing that the ports are open.
+    const pid_t agent = process::read_pid_file(at('a').layout().agent_pid(Ordinal{0}))->pid;
+    ::kill(agent, SIGSTOP);
+    ::kill(at('a').etcd_pid(), SIGKILL);
+    b.start(invited);
+    b.await_line("joins the cluster");
+    ::kill(agent, SIGCONT);
+    await_steady("ab");
 }
 
 TEST_F(LongFailingServers, GoOnRenewingTheirClientsWithANewDisk) {
