@@ -1,8 +1,11 @@
 #include "adapters/base/scratch.hpp"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <optional>
 #include <regex>
@@ -40,10 +43,24 @@ bool belongs_to_this_user(const fs::path& path) {
     return ::lstat(path.c_str(), &facts) == 0 && facts.st_uid == ::geteuid();
 }
 
+FileDescriptor open_directory(const fs::path& path) {
+    return FileDescriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+}
+
+// On a file system without locks, the process id alone decides.
+bool is_locked(const fs::path& path) {
+    const FileDescriptor directory = open_directory(path);
+    return ::flock(directory.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
 }  // namespace
 
 Scratch::Scratch(fs::path path)
-    : path_(std::move(path)), owned_(owned_with(path_)), on_signal_(owned_) {}
+    : path_(std::move(path)), owned_(owned_with(path_)), on_signal_(owned_) {
+    if (owned_ == path_) return;
+    lock_ = open_directory(owned_);
+    ::flock(lock_.get(), LOCK_SH | LOCK_NB);
+}
 
 Scratch::~Scratch() {
     std::error_code ignored;
@@ -57,7 +74,7 @@ void delete_abandoned_scratch(const fs::path& folder) {
         const auto process = process_of(entry->path());
         std::error_code ignored;
         if (process && belongs_to_this_user(entry->path()) &&
-            !fs::exists("/proc/" + *process, ignored))
+            !fs::exists("/proc/" + *process, ignored) && !is_locked(entry->path()))
             fs::remove_all(entry->path(), ignored);
     }
 }

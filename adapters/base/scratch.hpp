@@ -8,6 +8,7 @@
 #include <string>
 
 #include "adapters/base/deleted_on_signal.hpp"
+#include "adapters/base/files.hpp"
 
 namespace quorate {
 
@@ -26,6 +27,7 @@ class Scratch {
     std::filesystem::path path_;
     std::filesystem::path owned_;  // what is deleted
     DeletedOnSignal on_signal_;
+    FileDescriptor lock_;  // on the private directory
 };
 
 // A path that does not exist yet, in a new directory of mode 0700 below `folder`. Names beside it,
@@ -34,7 +36,7 @@ class Scratch {
 std::filesystem::path scratch_path(const std::filesystem::path& folder, const std::string& purpose);
 
 // Deletes what killed commands of this user have left in the folder, which may be copies of a whole
-// database.
+// database. A command in another container has no process id here, so its lock shows that it runs.
 void delete_abandoned_scratch(const std::filesystem::path& folder);
 
 }  // namespace quorate

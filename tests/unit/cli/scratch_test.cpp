@@ -27,6 +27,15 @@ TEST(Scratch, DeletesWhatAKilledCommandLeftAndNothingThatAPersonNamed) {
     EXPECT_TRUE(fs::exists(cluster));
 }
 
+TEST(Scratch, LeavesWhatACommandInAnotherContainerUses) {
+    const test::TempDir dir;
+    const fs::path used = dir / ("quorate-snapshot-" + no_process + ".scratch.a1B2c3");
+    fs::create_directory(used);
+    const Scratch in_container(used / "content");
+    delete_abandoned_scratch(dir.path());
+    EXPECT_TRUE(fs::exists(used));
+}
+
 TEST(Scratch, LeavesWhatBelongsToAnotherUser) {
     const test::TempDir dir;
     const fs::path foreign = dir / ("quorate-snapshot-" + no_process + ".scratch.a1B2c3");
