@@ -180,12 +180,19 @@ Exit give_up_servers(const machine::Layout& layout, const std::vector<std::strin
     std::ranges::sort(takeover.lost);
     ServerRemote target(layout);
     const std::string lost = servers::names_of_servers(state, takeover.lost);
-    const bool is_repeated = consensus::are_given_up(takeover.lost, *view);
+    // A command that was killed may have had its effect, also while this one runs.
+    const auto has_happened = [&] {
+        const auto now = servers::ask_view(layout);
+        return now && consensus::are_given_up(takeover.lost, *now);
+    };
+    const auto refusal = target.refusal_of_give_up(takeover.lost, *view);
+    if (refusal && !has_happened()) return fail(Exit::refused, *refusal);
+    bool is_repeated = refusal.has_value();
     if (!is_repeated) {
-        if (const auto refusal = target.refusal_of_give_up(takeover.lost, *view))
-            return fail(Exit::refused, *refusal);
-        if (const auto after = servers::make_change(layout, takeover, roster_deadline); !after)
+        const auto after = servers::make_change(layout, takeover, roster_deadline);
+        if (!after && !has_happened())
             return not_changed(target, "giving up " + lost, after.error());
+        is_repeated = !after;
     }
     std::cout << "the servers that answer " << (is_repeated ? "already " : "") << "go on without "
               << lost << "; make sure that those are off, or that no client reaches them\n"
