@@ -324,7 +324,7 @@ void Door::hand_over(const consensus::HandOver& change, const std::string& addre
 void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
                  const Reply& reply) {
     const consensus::ServerView view = replication_.view();
-    // This passes, and a server with a new disk must go on asking: no person starts it again.
+    // The applicant asks again, because no person restarts a server that has a new disk.
     if (!view.is_confirmed || !view.missing.empty())
         return reply(
             {"no majority of the servers answers; see quorate status on server " + options_.name,

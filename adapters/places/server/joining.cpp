@@ -169,7 +169,8 @@ Result<void> check_ports_of_door(const Knock& knock, const Token& token,
                    : std::nullopt;
     };
     if (!closed_port(knock)) return {};
-    std::this_thread::sleep_for(std::chrono::microseconds(AgentKeeper::service_age_max.us));
+    const std::chrono::microseconds next_probe(AgentKeeper::service_age_max.us);
+    std::this_thread::sleep_for(next_probe);  // no event says that the other server has probed
     const auto closed = closed_port(knock_at(knock.named, token, options.bind));
     if (!closed) return {};
     return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
