@@ -227,6 +227,16 @@ TEST(Render, BeginsWithHowManyServeAndMayFail) {
     EXPECT_NE(summary().find("none may fail"), std::string::npos) << "it may still vote";
 }
 
+TEST(Render, NamesAnOutageBeforeTheQuorumCountsAsLost) {
+    agent::ClusterStatus status = merge(desired(3), answers(3));
+    status.phase = agent::Phase::degraded;
+    for (MemberReport& member : status.members)
+        member.ready = member.serves_without_agent = false;
+    status.problems.emplace_back().topic = Topic::outage;
+    const std::string summary = render_summary(status, Colour::none);
+    EXPECT_TRUE(summary.starts_with("degraded: 0 of 3 serve, no quorum is reachable")) << summary;
+}
+
 TEST(Render, LetsNoServerFailUntilTheThirdCountsForTheRecord) {
     agent::Known known = desired(3);
     const auto summary = [&] { return render_summary(merge(known, answers(3)), Colour::none); };

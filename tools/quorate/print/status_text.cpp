@@ -22,10 +22,19 @@ std::string painted(const std::string& text, const char* code, Colour colour) {
     return colour == Colour::none ? text : std::string("\x1b[") + code + "m" + text + "\x1b[0m";
 }
 
+// Agents call a quorum lost only after a while, but clients notice it at once.
+bool reaches_no_quorum(const agent::ClusterStatus& status) {
+    return status.quorum_lost ||
+           (status.phase == Phase::degraded && !status.members.empty() &&
+            std::ranges::none_of(status.members, agent::serves_clients) &&
+            std::ranges::count(status.problems, Topic::outage, &Finding::topic) > 0);
+}
+
 std::string verdict_painted(const agent::ClusterStatus& status, Colour colour) {
     const Phase phase = status.phase;
     if (is_healthy(status)) return painted("healthy", "32", colour);
-    const bool is_grave = phase == Phase::parked || phase == Phase::quorum_lost;
+    const bool is_grave =
+        phase == Phase::parked || phase == Phase::quorum_lost || reaches_no_quorum(status);
     return painted(word_for(phase), is_grave ? "31" : "33", colour);
 }
 
@@ -386,8 +395,9 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     const std::string verdict = verdict_painted(status, colour) + ": ";
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
     if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
-    const char* loss =
-        status.quorum_lost && status.phase != Phase::quorum_lost ? ", no quorum is reachable" : "";
+    const char* loss = reaches_no_quorum(status) && status.phase != Phase::quorum_lost
+                           ? ", no quorum is reachable"
+                           : "";
     return verdict + service_summary(status) + loss + backup_summary(status.backup) + "\n";
 }
 
