@@ -274,6 +274,13 @@ class InstalledServers(WithMachines):
             token = token or token_in(printed)
         self.add_client_and_write()
 
+    @staticmethod
+    def start_with_a_new_disk(server):
+        server.cut_power()
+        shutil.rmtree(server.root / "var/lib/quorate")
+        (server.root / "var/lib/quorate").mkdir()
+        server.boot()
+
     def test_etcd_runs_as_the_user_of_the_service(self):
         self.assertEqual(self.b.must(f"stat --format %U /proc/{self.b.pid_of('etcd')}"), "quorate\n")
 
@@ -290,14 +297,36 @@ class InstalledServers(WithMachines):
 
     def test_the_founder_joins_when_it_boots_with_a_new_disk(self):
         members = self.member_ids()
-        self.a.cut_power()
-        data = self.a.root / "var/lib/quorate"
-        shutil.rmtree(data)
-        data.mkdir()
-        self.a.boot()
+        self.start_with_a_new_disk(self.a)
         self.await_voters("abc")
         self.assertEqual(len(self.member_ids() & members), 2)
         self.assert_key_is_kept()
+
+    def test_a_server_with_a_new_disk_joins_once_its_firewall_is_open(self):
+        rule = "INPUT -i eth0 -p tcp --dport 2380 -j REJECT"
+        in_its_network = ["ip", "netns", "exec", "c", "iptables"]
+        run(*in_its_network, "-A", *rule.split())
+        try:
+            self.start_with_a_new_disk(self.c)
+            until("the complaint", lambda: "open that port" in self.c.must("journalctl --unit quorate"))
+        finally:
+            run(*in_its_network, "-D", *rule.split())
+        self.await_voters("abc")
+
+    def test_install_takes_over_from_a_service_that_waits_to_join(self):
+        self.b.cut_power()
+        self.start_with_a_new_disk(self.c)
+        until("the wait", lambda: "waiting: " in self.c.must("journalctl --unit quorate"))
+        self.assertIn("no majority", self.c.attempt("quorate server install --timeout 1s").stderr)
+        self.assertEqual(self.c.attempt("systemctl is-active quorate").stdout, "activating\n")
+
+    def test_a_server_that_missed_a_new_token_and_lost_its_disk_can_be_invited(self):
+        self.c.must("systemctl stop quorate")
+        self.a.must("quorate token rotate")
+        self.start_with_a_new_disk(self.c)
+        until("the complaint", lambda: "was replaced" in self.c.must("journalctl --unit quorate"))
+        self.c.must(re.search(r"quorate server install .*", self.a.must("quorate token create")).group())
+        self.await_voters("abc")
 
     def test_a_newer_package_restarts_the_agent_and_not_etcd(self):
         for _ in range(2):

@@ -256,6 +256,14 @@ ServerOptions merged(ServerOptions options, const ServerOptions& given) {
     return options;
 }
 
+// A refusal says that the input is wrong, so systemd does not repeat the start. But a start at boot
+// has no input, and what stands in its way may pass: a clock is set, or an address comes up.
+template <class Value>
+Result<Value> passing_if(bool is_unattended, Result<Value> result) {
+    if (is_unattended && !result) result.error().kind = FailureKind::unavailable;
+    return result;
+}
+
 Result<void> update_server(const machine::Layout& layout, const ServerStart& start) {
     const LocalServer before = QUORATE_TRY(read_local_server(layout));
     LocalServer server = before;
@@ -520,7 +528,9 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
         start.founds,   start.starts_over,  std::vector(options.doors.size(), DoorAnswer::silent)};
     switch (judge_start(facts)) {
         case StartVerdict::run:
-            QUORATE_TRY(update_server(layout, start));
+            // Only its unit starts an adopted member.
+            QUORATE_TRY(
+                passing_if(present(layout.adopted_members()), update_server(layout, start)));
             return StartOutcome::was_a_server;
         case StartVerdict::refuse_unmounted:
             return unavailable(
@@ -557,10 +567,11 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
             "needs --token or --token-file; quorate token create prints a token on any "
             "server",
             "--server");
-    QUORATE_TRY(check_writable(layout.root()));
+    const bool rejoins_by_itself = former && !start.token;
+    QUORATE_TRY(passing_if(rejoins_by_itself, check_writable(layout.root())));
     FirstStart first(layout, start, facts, QUORATE_TRY(with_defaults(options)), token,
                      former.value_or(Membership()).clients);
-    const StartOutcome outcome = QUORATE_TRY(first.run(print_line));
+    const StartOutcome outcome = QUORATE_TRY(passing_if(rejoins_by_itself, first.run(print_line)));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(remember_membership(layout, server));
     return outcome;

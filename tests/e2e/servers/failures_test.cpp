@@ -1,6 +1,8 @@
 // Servers lose power, addresses, disks and each other.
 #include <signal.h>
 
+#include <fstream>
+
 #include "adapters/process/pid_file.hpp"
 #include "tests/e2e/servers/machines.hpp"
 
@@ -209,6 +211,35 @@ TEST_F(LongFailingServers, WaitWithANewDiskUntilAMajorityIsBack) {
     at('c').await_line("waiting: ");
     rebuild_without_b_and_c();
     at('c').await_line(" serves: ");
+}
+
+// After exit code 2, systemd would not start the server again.
+TEST_F(LongFailingServers, BlameNoInputIfTheyCannotJoinWithANewDisk) {
+    form(3);
+    Machine& c = at('c');
+    c.power_off();
+    fs::remove_all(c.dir());
+
+    const std::int64_t shift_s = -24 * 3'600;
+    std::ofstream(dir() / "shift").write(reinterpret_cast<const char*>(&shift_s), sizeof shift_s);
+    Words with_wrong_clock{"env", "LD_PRELOAD=" QUORATE_SHIFTED_CLOCK,
+                           "QUORATE_SHIFTED_BY=" + (dir() / "shift").string()};
+    std::ranges::copy(c.server_command({}), std::back_inserter(with_wrong_clock));
+    expect_one_line(c.run_here(with_wrong_clock), 3, {"set the clocks"});
+
+    const std::string former_address = c.address();
+    move('c');
+    expect_one_line(c.run_here(c.server_command({"--bind", former_address})), 3,
+                    {"is no address of this machine"});
+    expect_one_line(c.run_here(c.server_command({})), 3, {"the name c is in use"});
+}
+
+TEST_F(LongFailingServers, BlameNoInputIfACommandHoldsTheirLock) {
+    form(1);
+    Machine& a = at('a');
+    a.power_off();
+    a.start({}, {"flock", "--shared", a.layout().up_lock()});
+    EXPECT_EQ(a.server().await_exit(), 1) << a.said();
 }
 
 TEST_F(LongFailingServers, AdmitAMachineWhileTheirEtcdIsDown) {

@@ -101,7 +101,7 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
         return refused("the installed server has its data in " + service_dir() +
                            "; leave the option out, or run quorate server uninstall first",
                        "--dir " + layout.root().string());
-    // It would wait for the remembered servers, and could not take the ports from its own service.
+    // It would wait for the remembered servers.
     if (awaits_rejoining(layout) && arguments.founds && arguments.options.doors.empty())
         return refused(std::string("this machine remembers a cluster, and joins it by itself. ") +
                            servers::all_disks_lost_step,
@@ -141,6 +141,21 @@ Result<void> start_service(const machine::Layout& layout, bool has_new_options) 
     if (const auto pid = running_up(layout); pid && *pid > 1)
         if ((!has_new_options && runs_this_program(*pid)) || ::kill(*pid, SIGHUP) == 0) return {};
     return run_tool({"systemctl", "--no-block", "start", "quorate"});
+}
+
+// A service that tries to join by itself holds the ports that this command needs.
+tl::expected<servers::StartOutcome, Exit> join_in_place_of_service(
+    const ServerArguments& arguments) {
+    std::cout << "stopping the service to join in its place; after an interruption, repeat this "
+                 "command"
+              << std::endl;
+    if (auto stopped = run_tool({"systemctl", "stop", "quorate"}); !stopped)
+        return tl::unexpected(fail(Exit::failed, stopped.error()));
+    const auto outcome = start_server(arguments);
+    if (outcome) return outcome;
+    if (auto started = run_tool({"systemctl", "--no-block", "start", "quorate"}); !started)
+        warn(text_of(started.error()));
+    return outcome;
 }
 
 Exit leave_as_the_last(const machine::Layout& layout, Span timeout) {
@@ -205,7 +220,9 @@ Exit install_server(ServerArguments arguments) {
         return fail(Exit::usage, possible.error());
     arguments.options.config_dir = service_config_dir;
     const auto options_before = options_in(layout);
-    const auto outcome = start_server(arguments);
+    const auto outcome = awaits_rejoining(layout) && present(unit_file)
+                             ? join_in_place_of_service(arguments)
+                             : start_server(arguments);
     if (!outcome) return outcome.error();
     if (auto started = start_service(layout, options_in(layout) != options_before); !started)
         return fail(Exit::failed, started.error());

@@ -23,7 +23,6 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/handover.hpp"
 #include "tools/quorate/give_up.hpp"
-#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/service.hpp"
 #include "tools/quorate/up/supervise.hpp"
 
@@ -166,11 +165,8 @@ Exit run_again(const ServerArguments& arguments, const std::filesystem::path& pr
 Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::path& hosts_file) {
     const machine::Layout layout = home_at(arguments.dir);
     const std::filesystem::path program = installed_program();
-    // Commands take the lock for a moment, to see whether a server runs.
-    auto lock = machine::FileLock::attempt(layout.up_lock());
-    for (Polling polling(milliseconds(500), milliseconds(25)); !lock && polling.next();)
-        lock = machine::FileLock::attempt(layout.up_lock());
-    if (!lock) return fail(Exit::usage, lock.error());
+    const auto lock = lock_for_up(layout);
+    if (!lock) return fail(Exit::failed, lock.error());
     note_pid(*lock);
     if (auto used = arguments.adopted ? servers::prepare_adopted_volume(layout, *arguments.adopted)
                                       : servers::use_as_hosts_file(hosts_file);

@@ -14,6 +14,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/up/checks.hpp"
 
 namespace quorate::cli {
@@ -95,6 +96,15 @@ Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
         },
         [] {});
     return Exit::ok;
+}
+
+Result<machine::FileLock> lock_for_up(const machine::Layout& layout) {
+    Result<machine::FileLock> held = unavailable("is not locked yet", layout.up_lock());
+    Polling(milliseconds(500), milliseconds(25)).until([&] {
+        held = machine::FileLock::attempt(layout.up_lock());
+        return held.has_value();
+    });
+    return held;
 }
 
 void note_pid(const machine::FileLock& lock) {

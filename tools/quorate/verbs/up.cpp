@@ -26,7 +26,6 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/up/checks.hpp"
 #include "tools/quorate/up/supervise.hpp"
@@ -34,17 +33,6 @@
 
 namespace quorate::cli {
 namespace {
-
-// Other verbs hold the lock for a moment, to see whether an `up` runs; an `up` holds it until it
-// ends.
-Result<machine::FileLock> lock_for_up(const machine::Layout& layout) {
-    Result<machine::FileLock> held = unavailable("is not locked yet", layout.up_lock());
-    Polling(milliseconds(500), milliseconds(25)).until([&] {
-        held = machine::FileLock::attempt(layout.up_lock());
-        return held.has_value();
-    });
-    return held;
-}
 
 // Also without TLS in etcd, since agents authenticate each other by these certificates.
 Result<void> ensure_certificates(const std::filesystem::path& pki) {
