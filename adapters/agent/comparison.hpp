@@ -3,6 +3,7 @@
 
 #include "adapters/agent/members.hpp"
 #include "core/model/command.hpp"
+#include "core/model/observation.hpp"
 
 namespace quorate::agent {
 

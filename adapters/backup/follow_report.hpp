@@ -11,6 +11,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/metrics/backup.hpp"
+#include "core/base/ids.hpp"
 #include "core/model/backup_run.hpp"
 #include "core/model/rules.hpp"
 
