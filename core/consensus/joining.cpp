@@ -71,8 +71,9 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
                                 replica != self && is_at_its_address};
     if (!is_at_its_address && contacts.silence_of(replica, now) < unresponsive_after)
         return AdmissionRefusal{in_use + ", by a server that has been silent for less than " +
-                                std::to_string(unresponsive_after.us / 1'000'000) +
-                                " s; try again after that, or give another name with --name"};
+                                    std::to_string(unresponsive_after.us / 1'000'000) +
+                                    " s; try again after that, or give another name with --name",
+                                applicant.is_unattended};
     return AdmitServer{applicant.name, applicant.id, namesake->id};
 }
 

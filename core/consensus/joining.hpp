@@ -54,15 +54,18 @@ struct Applicant {
     ServerId id;
     std::string address;
     Version etcd;
+    bool is_unattended = false;  // it has lost its data, and asks with the token that it remembers
 };
 
 struct AdmissionRefusal {
     std::string text;         // the cause and the next step
-    bool is_passing = false;  // it will be gone in a moment
+    bool is_passing = false;  // the applicant is to ask again
 };
 
 // `self`: the server that is asked. A server keeps its name until it has been silent for
-// `unresponsive_after`, unless the applicant is at its address.
+// `unresponsive_after`, unless the applicant is at its address. An unattended applicant waits for
+// that. But if the server answers elsewhere, the applicant is a copy of its machine. It must give
+// up, or it would take the name at the next long reboot of that server.
 std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& applicant,
                                                            const SharedState& state, Ordinal self,
                                                            const Contacts& contacts,

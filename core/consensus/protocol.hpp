@@ -56,6 +56,7 @@ struct JoinRequest {
     std::vector<std::string> settings;          // KEY=VALUE, as a person gave them
     std::optional<HandOver> handover = {};      // of a machine with a member of an adopted cluster
     std::optional<ReplicaAddress> member = {};  // of a new member, as its owner's unit has it
+    bool is_unattended = false;                 // as in an Applicant
 };
 struct JoinReply {
     std::string refusal;  // empty: the server is listed in `chosen`

@@ -283,11 +283,12 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
     if (!address || !consensus::is_server_name(request.name))
         return reply({"the name or the address of this machine cannot be used"});
     const auto kept = machine::kept_setup(layout_);
-    if (!kept) return reply({text_of(kept.error())});
+    if (!kept) return reply({text_of(kept.error()), request.is_unattended});
     if (auto agree = check_settings_agree(request.settings, *kept); !agree)
         return reply({agree.error().what});
 
-    const consensus::Applicant applicant{request.name, request.id, *address, request.etcd};
+    const consensus::Applicant applicant{request.name, request.id, *address, request.etcd,
+                                         request.is_unattended};
     const Span limit = kept->choices.policy.unresponsive_after;
     const auto fitted = fit_to_adopted_members(layout_, replication_.view(), request);
     if (!fitted)
@@ -301,7 +302,7 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
         if (stays && refusal.empty())
             refusal = closed_way_to(applicant.address, layout_, options_, view);
         return std::function<void()>([this, reply, limit, applicant, handover, refusal] {
-            if (!refusal.empty()) return reply({refusal});
+            if (!refusal.empty()) return reply({refusal, applicant.is_unattended});
             if (handover) return hand_over(*handover, applicant.address, reply);
             admit(applicant, limit, reply);
         });

@@ -215,11 +215,19 @@ const Knock& best_of(const std::vector<Knock>& knocks) {
     return *std::ranges::max_element(knocks, {}, rank);
 }
 
+// A refusal says that the input is wrong, so systemd does not repeat the start. But a start at boot
+// has no input, and what stands in its way may pass: a clock is set, or an address comes up.
+template <class Value>
+Result<Value> passing_if(bool is_unattended, Result<Value> result) {
+    if (is_unattended && !result) result.error().kind = FailureKind::unavailable;
+    return result;
+}
+
 // The reply has a chosen proposal.
 Result<consensus::JoinReply> ask_to_join(const Knock& knock, const Token& token,
                                          const ServerOptions& options,
                                          const consensus::JoinRequest& request) {
-    QUORATE_TRY(check_hello(knock, token, options));
+    QUORATE_TRY(passing_if(request.is_unattended, check_hello(knock, token, options)));
     const auto answered = ask_door<consensus::JoinReply>(knock.door, knock.answer->reply.cas, token,
                                                          {request}, join_deadline);
     if (!answered && answered.error().kind == FailureKind::refused)
@@ -256,14 +264,6 @@ ServerOptions merged(ServerOptions options, const ServerOptions& given) {
     return options;
 }
 
-// A refusal says that the input is wrong, so systemd does not repeat the start. But a start at boot
-// has no input, and what stands in its way may pass: a clock is set, or an address comes up.
-template <class Value>
-Result<Value> passing_if(bool is_unattended, Result<Value> result) {
-    if (is_unattended && !result) result.error().kind = FailureKind::unavailable;
-    return result;
-}
-
 Result<void> update_server(const machine::Layout& layout, const ServerStart& start) {
     const LocalServer before = QUORATE_TRY(read_local_server(layout));
     LocalServer server = before;
@@ -282,6 +282,10 @@ Result<void> update_server(const machine::Layout& layout, const ServerStart& sta
     return server == before ? Result<void>() : write_local_server(layout, server);
 }
 
+bool rejoins_by_itself(const ServerStart& start, const consensus::StartFacts& facts) {
+    return facts.was_a_server && !start.token;
+}
+
 // One call of become_server() on a machine that is no server.
 class FirstStart {
   public:
@@ -296,13 +300,14 @@ class FirstStart {
           lobby_(token_) {}
 
     Result<StartOutcome> run(const std::function<void(const std::string&)>& print_line) {
-        etcd_ = QUORATE_TRY(process::find_etcd(options_.etcd));
+        const bool is_unattended = rejoins_by_itself(start_, facts_);
+        etcd_ = QUORATE_TRY(passing_if(is_unattended, process::find_etcd(options_.etcd)));
         options_.etcd = etcd_.path;
         const machine::Setup setup = QUORATE_TRY(first_setup(start_, options_));
         QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
         QUORATE_TRY(machine::check_quota_is_named_once(setup.assigned, setup.choices));
         QUORATE_TRY(machine::check_quota_fits_disk({}, setup.choices, layout_.root()));
-        QUORATE_TRY(lobby_.open(options_));
+        QUORATE_TRY(passing_if(is_unattended, lobby_.open(options_)));
 
         const Instant began = clock::since_boot();
         for (bool has_printed = false;; lobby_.serve_for(asking_pause)) {
@@ -379,9 +384,14 @@ class FirstStart {
         const Knock& knock = best_of(knocks);
         if (start_.check_members && knock.answer->is_proven && !knock.answer->reply.members.empty())
             QUORATE_TRY(start_.check_members(knock.answer->reply.members));
-        const consensus::JoinRequest request{
-            options_.name, id_, advertised_address(options_), etcd_.version, start_.settings, {},
-            start_.member};
+        const consensus::JoinRequest request{options_.name,
+                                             id_,
+                                             advertised_address(options_),
+                                             etcd_.version,
+                                             start_.settings,
+                                             {},
+                                             start_.member,
+                                             rejoins_by_itself(start_, facts_)};
         const consensus::JoinReply reply = QUORATE_TRY(lobby_.serve_until(std::async(
             std::launch::async, [&] { return ask_to_join(knock, token_, options_, request); })));
         const auto self = server_with_id(reply.chosen->state, id_);
@@ -567,11 +577,10 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
             "needs --token or --token-file; quorate token create prints a token on any "
             "server",
             "--server");
-    const bool rejoins_by_itself = former && !start.token;
-    QUORATE_TRY(passing_if(rejoins_by_itself, check_writable(layout.root())));
+    QUORATE_TRY(passing_if(rejoins_by_itself(start, facts), check_writable(layout.root())));
     FirstStart first(layout, start, facts, QUORATE_TRY(with_defaults(options)), token,
                      former.value_or(Membership()).clients);
-    const StartOutcome outcome = QUORATE_TRY(passing_if(rejoins_by_itself, first.run(print_line)));
+    const StartOutcome outcome = QUORATE_TRY(first.run(print_line));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(remember_membership(layout, server));
     return outcome;

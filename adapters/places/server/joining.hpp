@@ -30,8 +30,7 @@ struct ServerStart {
 
 enum class StartOutcome { was_a_server, founded, joined };
 
-// Refused: the input is wrong, or the cluster refuses this machine. Unavailable: it may work later;
-// so may every attempt of a server with a new disk to join with the token that it remembers.
+// Refused: the input is wrong, or the cluster refuses this machine. Unavailable: it may work later.
 // `print_line` gets what the call waits for, once that takes long.
 Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,
                                    const std::function<void(const std::string&)>& print_line);

@@ -215,23 +215,27 @@ TEST_F(LongFailingServers, WaitWithANewDiskUntilAMajorityIsBack) {
 
 // After exit code 2, systemd would not start the server again.
 TEST_F(LongFailingServers, BlameNoInputIfTheyCannotJoinWithANewDisk) {
-    form(3);
+    form(3, {"--set", "unresponsive_after=1h"});
     Machine& c = at('c');
-    c.power_off();
+    power_off("abc");
+    start("ab");  // now c counts as silent
+    at('a').await_line(" serves: ");
+    at('b').await_line(" serves: ");
     fs::remove_all(c.dir());
+    const Words briefly = c.server_command({"--timeout", "1s"});
 
     const std::int64_t shift_s = -24 * 3'600;
     std::ofstream(dir() / "shift").write(reinterpret_cast<const char*>(&shift_s), sizeof shift_s);
     Words with_wrong_clock{"env", "LD_PRELOAD=" QUORATE_SHIFTED_CLOCK,
                            "QUORATE_SHIFTED_BY=" + (dir() / "shift").string()};
-    std::ranges::copy(c.server_command({}), std::back_inserter(with_wrong_clock));
+    std::ranges::copy(briefly, std::back_inserter(with_wrong_clock));
     expect_one_line(c.run_here(with_wrong_clock), 3, {"set the clocks"});
 
     const std::string former_address = c.address();
     move('c');
     expect_one_line(c.run_here(c.server_command({"--bind", former_address})), 3,
                     {"is no address of this machine"});
-    expect_one_line(c.run_here(c.server_command({})), 3, {"the name c is in use"});
+    expect_one_line(c.run_here(briefly), 3, {"the name c is in use"});
 }
 
 TEST_F(LongFailingServers, BlameNoInputIfACommandHoldsTheirLock) {

@@ -220,7 +220,7 @@ Exit install_server(ServerArguments arguments) {
         return fail(Exit::usage, possible.error());
     arguments.options.config_dir = service_config_dir;
     const auto options_before = options_in(layout);
-    const auto outcome = awaits_rejoining(layout) && present(unit_file)
+    const auto outcome = awaits_rejoining(layout) && !is_server(layout) && present(unit_file)
                              ? join_in_place_of_service(arguments)
                              : start_server(arguments);
     if (!outcome) return outcome.error();

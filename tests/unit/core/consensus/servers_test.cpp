@@ -112,6 +112,20 @@ TEST(Admission, ANameIsFreeOnlyOnceItsServerIsSilent) {
     EXPECT_TRUE(is_admitted("10.0.0.9", minutes(2)));
 }
 
+TEST(Admission, OnlyAnUnattendedApplicantWaitsForANameAndOnlyIfItsServerIsSilent) {
+    Contacts contacts(Ordinal{0}, {}, start);
+    contacts.meet(greeting_of("b"), "10.0.0.2", {}, start);
+    const auto waits = [&](bool is_unattended, Span later) {
+        const auto plan =
+            plan_admission({"b", ServerId{9}, "10.0.0.9", {3, 6, 1}, is_unattended},
+                           three_servers(), Ordinal{0}, contacts, minutes(2), start + later);
+        return std::get<AdmissionRefusal>(plan).is_passing;
+    };
+    EXPECT_TRUE(waits(true, minutes(1)));
+    EXPECT_FALSE(waits(false, minutes(1)));
+    EXPECT_FALSE(waits(true, Span{})) << "a copy of the machine";
+}
+
 TEST(Admission, NeedsAMinorReleaseThatServes) {
     SharedState state = three_servers();
     const auto is_admitted = [&] {
