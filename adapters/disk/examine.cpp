@@ -176,6 +176,8 @@ void fill_stores(const DbFacts& db, const LogFacts& log, DiskReport& report) {
     report.stores = MembershipStores{std::move(*v2), {}};
     for (const ListedMember& member : db.members)
         report.stores->db.push_back({member.id, member.learner});
+    // The keys of the db are hexadecimal without leading zeros, so they have another order.
+    std::ranges::sort(report.stores->db, {}, &StoredMember::id);
 }
 
 // Reads the WAL into the report. nullopt when it is damaged; the report then has the fault.
