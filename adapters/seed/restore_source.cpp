@@ -278,7 +278,8 @@ Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Lis
         return tl::unexpected(listed.damaged.back());
     if (listed.snapshots.empty())
         return refused(
-            "contains no snapshots of Quorate; to restore a file of another tool" +
+            "contains no snapshots of Quorate; check the path or prefix. To restore a file of "
+            "another tool" +
                 (listed.objects.empty() ? "" : ", such as " + listed.objects.back().name) +
                 ", download it and give its path instead",
             source.place);

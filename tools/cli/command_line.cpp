@@ -220,7 +220,7 @@ class Program {
         if (guide_.synonyms.contains(typed)) meant = guide_.synonyms.at(typed);
         if (listed.path.empty() && guide_.done_elsewhere.contains(word))
             return "unknown command \"" + word + "\"; " + guide_.done_elsewhere.at(word);
-        return "unknown command \"" + word + "\"" +
+        return "unknown command \"" + typed + "\"" +
                (meant.empty() ? "" : "; you may mean " + command(meant));
     }
 

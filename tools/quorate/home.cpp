@@ -138,9 +138,10 @@ Result<void> must_be_home(const machine::Layout& layout) {
                        layout.root());
     if (awaits_rejoining(layout)) return not_rejoined(layout);
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
-        return refused("no Quorate cluster found; create one with quorate up" + in_dir(layout) +
-                           ", or specify another directory with --dir",
-                       layout.root());
+        return refused(
+            "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
+                " (from a backup: add --from STORE), or specify another directory with --dir",
+            layout.root());
     return {};
 }
 

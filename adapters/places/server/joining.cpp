@@ -200,7 +200,8 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
     for (const auto& [replica, address] : hello.others)
         if (first_closed_port(address, {ports.door}))
             return unavailable("this machine cannot connect to another server at " +
-                                   with_port(address, ports.door) + "; open that port",
+                                   with_port(address, ports.door) +
+                                   "; start that server, or open that port",
                                knock.named);
     return {};
 }

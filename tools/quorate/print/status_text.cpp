@@ -194,7 +194,8 @@ std::string render_downgrade(const agent::ClusterStatus& status) {
         return command_line(status.prompt, agent::verb_action({"upgrade", "--etcd", release}));
     };
     return "etcd " + running + " has data in the format of " + stored +
-           "; unless it was just upgraded, a downgrade is prepared\n  to go on: " +
+           "; after an upgrade, that ends within seconds\n  if it stays, a downgrade is prepared\n "
+           " to go on: " +
            upgrade_to(stored) + "\n  to cancel it: " + upgrade_to(running) + "\n";
 }
 

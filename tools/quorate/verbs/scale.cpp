@@ -6,6 +6,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/up/checks.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -64,6 +65,7 @@ Exit scale(const ScaleArguments& arguments) {
                   << "; see " << target.command("status") << std::endl;
         return Exit::ok;
     }
+    const LastWords words("stopped waiting; the agents go on: see " + target.command("status"));
     return await(target, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
 }
 

@@ -133,6 +133,9 @@ class Upgrade {
                       << request_for(etcd, path.goes_back).title << " (" << etcd.path.string()
                       << ")" << std::endl;
         }
+        if (path.steps.size() > 1)
+            std::cout << "this command begins each step; if it is interrupted, repeat it"
+                      << std::endl;
         if (present(target_.layout().adopted_members()))
             std::cout
                 << "after a newer minor release, quorate adopt undo works only where the unit's "
