@@ -21,7 +21,7 @@ core_rules = static_library('core_rules',
   'rules/backup/health.cpp', 'rules/backup/partial_restore.cpp', 'rules/backup/authentication.cpp',
   'rules/backup/results.cpp', 'rules/backup/salvage_ranking.cpp',
   'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/handover.cpp',
-  'rules/takeover.cpp',
+  'rules/takeover.cpp', 'rules/membership_repair.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',

@@ -13,6 +13,7 @@
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/pki/ca.hpp"
+#include "adapters/revisions/membership_repair.hpp"
 #include "adapters/seed/rebuild.hpp"
 #include "core/rules/needs.hpp"
 #include "core/rules/waking.hpp"
@@ -181,17 +182,22 @@ struct Outbox::Execute {
         box.volume_tasks_.run([self, id = command.id, identity = body.identity] {
             const auto kept = disk::keep_before_upgrade(
                 self->volume_, {last_release(identity), self->config_.etcd_version, clock::wall()});
-            auto stamped =
-                ended_with(id, disk::stamp(self->volume_, identity), Refusal::disk, Nothing{});
+            const auto repaired = revisions::repair_membership(self->volume_.root / "etcd",
+                                                               self->config_.etcd_version);
+            auto stamped = ended_with<void>(
+                id,
+                repaired ? disk::stamp(self->volume_, identity) : tl::unexpected(repaired.error()),
+                Refusal::disk, Nothing{});
             // If this fails, data can still be set aside, unless the disk is full by then.
             static_cast<void>(disk::prepare_set_aside(self->volume_).has_value());
-            return std::function<void()>([self, kept, stamped = std::move(stamped)] {
+            return std::function<void()>([self, kept, repaired, stamped = std::move(stamped)] {
                 if (!kept)
                     self->hooks_.log("the data was not copied before this etcd upgrade: " +
                                      kept.error().what + " (" + kept.error().where + ")");
                 else if (!kept->empty())
                     self->hooks_.log("before this etcd upgrade, the data was copied to " +
                                      (self->volume_.root / "before-upgrade" / *kept).string());
+                if (repaired && !repaired->empty()) self->hooks_.log(*repaired);
                 self->ended(stamped);
             });
         });

@@ -90,6 +90,8 @@ void Oracles::check_floor(std::uint8_t o, const EtcdData& data) {
     }
     if (binary.minor == 6 && !data.unpromoted.empty())
         report("S18", subject + " on a database that still lists a promoted member as a learner");
+    if (binary.minor == 6 && !data.marked_as_removed.empty())
+        report("S18", subject + " on a database that marks a member as removed");
 }
 
 // The agent of `peer` could have reported a higher position to the agent of `o` before the start:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/membership_repair.hpp"
 #include "sim/world/cluster.hpp"
 
 namespace quorate::sim {
@@ -108,6 +109,21 @@ DiskReport examine(const Volume& volume, InUse in_use) {
 void stamp(Volume& volume, const VolumeIdentity& identity) {
     if (volume.identity != identity) volume.identity_before = volume.identity;
     volume.identity = identity;
+}
+
+void repair_membership(EtcdData& data, Version binary) {
+    DatabaseMembers database{data.cluster_version, {}, {}, data.marked_as_removed};
+    if (data.cluster_version >= Version{3, 6, 0}) database.storage_version = data.cluster_version;
+    std::vector<StoredMember> v2;
+    for (const ListedMember& member : members_of(data)) {
+        database.listed.push_back(member.id);
+        if (std::ranges::count(data.listed_early, member.id) == 0) v2.push_back({member.id});
+    }
+    const MembershipRepair repair = plan_membership_repair(binary, database, v2);
+    for (const MemberId id : repair.unlist)
+        std::erase(data.listed_early, id);
+    for (const MemberId id : repair.unmark)
+        std::erase(data.marked_as_removed, id);
 }
 
 bool set_aside(Volume& volume, const std::string& reason, InUse in_use) {

@@ -5,6 +5,7 @@
 //       (sim/report/milestones); `quorate sim run --scenario FILE --rewrite` writes it
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
 //   compaction off                      the agents compact only after an alarm
+//   clients idle                        no client writes
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
@@ -121,6 +122,8 @@ class Runner {
             config_.backs_up = value == "on";
         } else if (what == "compaction") {
             compacts_ = value != "off";
+        } else if (what == "clients" && value == "idle") {
+            config_.put_period = hours(24);
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
         } else if (what == "begin" && value == "adoption") {

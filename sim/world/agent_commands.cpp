@@ -298,6 +298,8 @@ struct Agent::Execute {
     }
     void operator()(const StampVolume& body) const {
         if (agent.medium_fails()) return refuse(Refusal::disk, "cannot fsync: Input/output error");
+        if (volume().data)
+            repair_membership(*volume().data, agent.state().facts.settings.etcd_version);
         stamp(volume(), body.identity);
         world.claimed(agent.self_);
         done();

@@ -105,6 +105,10 @@ struct EtcdData {
     std::vector<std::uint64_t> kept;
     std::uint64_t kept_index = 0;
     OperationId restored_by;  // the restore that made this directory; 0: none did
+    // Members that the db lists beyond the applied index that 3.4 has saved, and members that 3.5
+    // has therefore marked as removed (docs/etcd-facts.md#membership-stores).
+    std::vector<MemberId> listed_early;
+    std::vector<MemberId> marked_as_removed;
 
     std::uint64_t last_index() const { return log.size(); }
     std::uint64_t last_term() const { return log.empty() ? 0 : log.back().term; }

@@ -20,6 +20,20 @@ bool mends_its_db(Version version) {
     return version >= Version{3, 5, 26} && version < Version{3, 6, 0};
 }
 
+// Real etcd spares some of these members, for example after a raft snapshot.
+void note_early_members(EtcdData& data, Version version, const LogEntry& entry) {
+    const MemberId id{entry.payload};
+    if (mends_its_db(version))
+        std::ranges::copy(data.listed_early, std::back_inserter(data.marked_as_removed));
+    if (version >= Version{3, 5, 0} || entry.kind == EntryKind::write)
+        data.listed_early.clear();
+    else if (entry.kind == EntryKind::add_voter || entry.kind == EntryKind::add_learner)
+        data.listed_early.push_back(id);
+    if (entry.kind != EntryKind::remove) return;
+    std::erase(data.listed_early, id);
+    std::erase(data.marked_as_removed, id);
+}
+
 }  // namespace
 
 // nullopt: a member does not answer.
@@ -61,6 +75,7 @@ void Cluster::note_in_db(std::uint8_t o, const LogEntry& entry, bool accepted) {
     if (p.applied <= d.in_db) return;
     d.in_db = p.applied;
     if (!accepted) return;
+    note_early_members(d, p.version, entry);
     if (entry.kind == EntryKind::agree)
         d.cluster_version = Version{3, static_cast<std::uint32_t>(entry.payload), 0};
     if (entry.kind == EntryKind::promote && forgets_promotions(p.version))

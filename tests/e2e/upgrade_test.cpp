@@ -1,6 +1,7 @@
 // Another etcd under the running agents, as a person replaces it: one replica after another, or all
 // at once. Steps that are not allowed are refused with the next step, and nothing is changed.
 #include "adapters/http/client.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
@@ -113,6 +114,49 @@ TEST_F(Upgrade, OneCommandGoesFrom34To37AndLosesNothing) {
         EXPECT_TRUE(copies[0].ends_with("-from-3-5-35")) << copies[0];
         EXPECT_TRUE(copies[1].ends_with("-from-3-6-16")) << copies[1];
     }
+}
+
+// A single write after the last change of members would hide this
+// (core/rules/membership_repair.hpp).
+TEST_F(Upgrade, AnIdleClusterLeaves34WithNoMemberMarkedAsRemoved) {
+    Cluster idle({.replicas = 3, .policy = "parallel", .set = {}, .etcd = etcd_3_4});
+    idle.stop_all();
+    idle.use_etcd(etcd_3_5);
+    idle.start();
+    idle.await_steady(3);
+    idle.stop_all();
+    for (int i = 0; i < 3; ++i) {
+        const disk::DbFacts db = disk::read_db(idle.volume(i) / "etcd/member/snap/db").value();
+        EXPECT_EQ(db.members.size(), 3U) << i;
+        EXPECT_EQ(db.removed.size(), 0U) << i;
+    }
+}
+
+// As after an upgrade from 3.4 without Quorate.
+TEST_F(Upgrade, MembersThatTheDatabaseMarksAsRemovedReach36) {
+    const auto ids = form_with(etcd_3_5).member_ids(3);
+    cluster().stop_all();
+    for (int i = 0; i < 3; ++i) {
+        const std::filesystem::path db = cluster().volume(i) / "etcd/member/snap/db";
+        revisions::SnapshotWriter marked(db);
+        ASSERT_TRUE(disk::walk_db(db, [&](const disk::DbRecord& record) {
+            if (record.bucket == "key") return marked.add(record.key, record.value);
+            marked.keep(record);
+            if (record.bucket == "members") marked.keep({"members_removed", record.key, "removed"});
+        }));
+        ASSERT_TRUE(marked.finish_database());
+    }
+    const Ran checked = run({quorate_binary(), "check", "--data", cluster().volume(0) / "etcd"});
+    EXPECT_TRUE(has(checked.out, "marks as removed")) << checked.out << checked.err;
+    // One replica cannot write the repaired database at first, and must wait for that.
+    const auto obstacle = cluster().volume(0) / "etcd/member/snap/db.tmp.repaired.written";
+    std::filesystem::create_directories(obstacle / "folder");
+    cluster().use_etcd(etcd_3_6);
+    cluster().start();
+    cluster().await("the cause",
+                    [&] { return has(cluster().command({"status"}).out, "the repair failed"); });
+    std::filesystem::remove_all(obstacle);
+    expect_all_run(etcd_3_6, ids);
 }
 
 // The members agree on the new cluster version only some seconds after the upgrade.

@@ -55,7 +55,7 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
   '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp',
   '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp', '../../core/rules/handover.cpp',
-  '../../core/rules/takeover.cpp',
+  '../../core/rules/takeover.cpp', '../../core/rules/membership_repair.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,

@@ -23,7 +23,7 @@ test('core', executable('core_test',
   'core/rules/backup_health_test.cpp', 'core/rules/partial_restore_test.cpp',
   'core/rules/found_etcd_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
   'core/rules/adoption_test.cpp',
-  'core/rules/takeover_test.cpp',
+  'core/rules/takeover_test.cpp', 'core/rules/membership_repair_test.cpp',
   include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/agent/peers.hpp"
+#include "adapters/clock/clock.hpp"
 #include "core/rules/operations.hpp"
 
 namespace quorate::agent {
@@ -21,6 +22,8 @@ ReplicaHealth::ReplicaHealth(Loop& loop, const AgentConfig& config, Tasks& tasks
 
 std::vector<Finding> ReplicaHealth::problems(const State& state) const {
     std::vector<Finding> all = health_.problems(state);
+    if (refused_stamp_ && state.replica.phase == ReplicaPhase::claiming)
+        all.push_back(*refused_stamp_);
     if (!etcd_is_refused()) return all;
     // The certificate is why connections fail, and a restart would not help.
     std::erase_if(all, [](const Finding& one) { return one.unready == "NoNewConnections"; });
@@ -66,6 +69,21 @@ void ReplicaHealth::preview(const State& state, Observation& observation) {
         if (seen->record && seen->record->operation) expect(state, *seen->record->operation);
     if (const auto* requested = std::get_if<OperationRequested>(&observation))
         expect(state, requested->operation);
+    if (const auto* ended = std::get_if<CommandEnded>(&observation)) note_stamp(state, *ended);
+}
+
+// The core repeats the last step before a start until it succeeds, and keeps no cause.
+void ReplicaHealth::note_stamp(const State& state, const CommandEnded& ended) {
+    const Command* command = state.in_flight.find(ended.id);
+    if (command == nullptr || !std::holds_alternative<StampVolume>(command->body)) return;
+    const auto* refusal = std::get_if<Refused>(&ended.outcome);
+    if (refusal == nullptr) return refused_stamp_.reset();
+    refused_stamp_ = Finding{Topic::replica,
+                             config_.self,
+                             refused_stamp_ ? refused_stamp_->since : clock::wall(),
+                             "its volume cannot be prepared for etcd: " + refusal->text,
+                             "keeps the data and tries again",
+                             {"check that the volume is writable and has room"}};
 }
 
 // The core must doubt this replica's health before it learns of a rollout.

@@ -45,6 +45,7 @@ class ReplicaHealth {
   private:
     bool etcd_is_refused() const;
     void expect(const State& state, const Operation& operation);
+    void note_stamp(const State& state, const CommandEnded& ended);
     void post_verdict(const State& state);
     void clean_up_after(OperationId id);
 
@@ -54,6 +55,7 @@ class ReplicaHealth {
     const std::function<void(Observation)> post_;
     Health health_;
     std::optional<Certificates> certificates_;
+    std::optional<Finding> refused_stamp_;
     std::string posted_problem_;
     OperationId expected_rollout_;
     OperationId ended_operation_;

@@ -160,6 +160,33 @@ void judge_content(const std::vector<Member>& members, Checkup& result) {
              "take a snapshot of each member, then replace the one in the minority"});
 }
 
+// The causes are in docs/etcd-facts.md#membership-stores.
+void judge_membership_stores(const DiskReport& member, const std::vector<MemberId>& removed,
+                             Checkup& result) {
+    const auto add = [&](const std::string& evidence, const char* next_step) {
+        result.findings.push_back({"membership-stores", evidence, next_step});
+    };
+    const std::string difference = difference_of(*member.stores);
+    if (parse_version(member.cluster_version) < Version{3, 5, 0}) {
+        if (!difference.empty())
+            add("the database lists other members than the log at its applied index, so etcd 3.5 "
+                "may mark live members as removed",
+                "upgrade with Quorate; or write any key with 3.4, then run 3.5.26 or later before "
+                "3.6");
+    } else if (!difference.empty()) {
+        add("etcd 3.6 would start with wrong members: " + difference,
+            "run 3.5.26 or later before the upgrade to 3.6");
+    }
+    std::string marked;
+    for (const StoredMember& one : member.stores->db)
+        if (std::ranges::count(removed, one.id) > 0 &&
+            std::ranges::count(member.stores->v2, one.id, &StoredMember::id) > 0)
+            marked += (marked.empty() ? "" : ", ") + hex(one.id);
+    if (!marked.empty())
+        add("etcd 3.6 would shut out live members that the database marks as removed: " + marked,
+            "upgrade with Quorate, which takes out the marks; or replace these members first");
+}
+
 }  // namespace
 
 std::string mebibytes(std::uint64_t bytes) { return to_string(bytes >> 20) + " MiB"; }
@@ -203,7 +230,7 @@ Checkup judge(const RunningEtcd& etcd) {
     return result;
 }
 
-Checkup judge(const DiskReport& stopped_member) {
+Checkup judge(const DiskReport& stopped_member, const std::vector<MemberId>& removed) {
     Checkup result;
     if (stopped_member.shape != DiskShape::whole)
         result.findings.push_back({"damage",
@@ -212,11 +239,7 @@ Checkup judge(const DiskReport& stopped_member) {
                                        : stopped_member.fault,
                                    "remove this member and add it again with an empty directory; "
                                    "without a quorum, restore a backup"});
-    if (const auto& stores = stopped_member.stores; stores && !difference_of(*stores).empty())
-        result.findings.push_back(
-            {"membership-stores",
-             "etcd 3.6 would start with wrong members: " + difference_of(*stores),
-             "run 3.5.26 or later before the upgrade to 3.6"});
+    if (stopped_member.stores) judge_membership_stores(stopped_member, removed, result);
     judge_voters(voters_among(stopped_member.members), result);
     return result;
 }

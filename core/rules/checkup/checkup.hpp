@@ -60,7 +60,8 @@ std::string mebibytes(std::uint64_t bytes);
 void judge_voters(std::size_t voters, Checkup& result);
 
 Checkup judge(const RunningEtcd& etcd);
-Checkup judge(const DiskReport& stopped_member);
+// `removed`: bucket members_removed of its database.
+Checkup judge(const DiskReport& stopped_member, const std::vector<MemberId>& removed);
 std::vector<Finding> judge(const std::vector<Certificate>& certificates);
 
 }  // namespace quorate::checkup
