@@ -59,8 +59,7 @@ Result<std::string> repair_database(const fs::path& data_directory, const fs::pa
     // The indexes differ if etcd has received another database and not yet moved it into place.
     if (!report.stores ||
         report.consistent_index != QUORATE_TRY(disk::read_db(db)).consistent_index)
-        return refused("the log does not show who is a member; let etcd 3.5 serve here once more",
-                       db);
+        return refused("the log does not show the members; let etcd 3.5 serve here once more", db);
     const MembershipRepair repair = plan_membership_repair(binary, members, report.stores->v2);
     if (repair == MembershipRepair{}) return std::string();
     QUORATE_TRY(write_repaired(fs::canonical(db), repair));
