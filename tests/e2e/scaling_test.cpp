@@ -48,9 +48,9 @@ TEST_F(Scaling, ALearnerOfNoReplicaIsRemovedAndCostsNoReplicaItsData) {
 // With four votes, a quorum of the three that run bears no loss.
 TEST_F(Scaling, AVoterOfNoReplicaThatNeverStartsIsRemoved) {
     form({.set = {"unresponsive_after=10s"}});
-    const std::filesystem::path tools = cluster().etcd().parent_path();
+    const std::filesystem::path own = cluster().etcd().parent_path() / "etcdctl";
     const std::string add = ". " + cluster().layout().client_env().string() + "; " +
-                            (tools / "etcdctl").string() +
+                            (std::filesystem::exists(own) ? own.string() : "etcdctl") +
                             " member add ghost --peer-urls=https://127.0.0.1:1";
     // A young cluster counts as unhealthy for five seconds.
     cluster().await("a voter of no replica", [&] { return run({"sh", "-c", add}).status == 0; });
