@@ -79,12 +79,14 @@ Result<void> Compaction::add_keys(const std::filesystem::path& db) const {
         writer.add(record.key, record.value);
     });
     if (!read) return read;
+    // Changes do not show the end of a lease, so after them only a key proves that one lives.
+    const bool has_changes = present(from_.changes);
     const auto rest = disk::walk_db(db, [&](const disk::DbRecord& record) {
         const bool is_of_no_key =
             record.bucket == "lease" &&
             (record.key.size() != 8 ||
              !leases.contains(static_cast<std::int64_t>(disk::load_be64(record.key))));
-        if (!is_of_no_key) writer.keep(record);
+        if (!has_changes || !is_of_no_key) writer.keep(record);
     });
     if (!rest) return tl::unexpected(rest.error());
     return writer.finish_database();

@@ -61,6 +61,16 @@ struct LongQuorumLoss : QuorumLoss {};  // only `tools/test --long`: as without 
 
 TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
     form();
+    const std::int64_t session =
+        7;  // a lease without a key, as a client has before it takes a lock
+    const auto has_session = [&] {
+        const auto granted = cluster().serving_client()->lease_granted(session, seconds(30));
+        return std::holds_alternative<Span>(granted) && std::get<Span>(granted) == hours(1);
+    };
+    cluster().await("a lease", [&] {
+        std::ignore = cluster().serving_client()->grant(session, hours(1), seconds(30));
+        return has_session();
+    });
     Ran nothing_lost;
     cluster().await("a refusal while the members serve", [&] {
         nothing_lost = cluster().command({"recover", "plan"});
@@ -73,6 +83,7 @@ TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
     cluster().await("quorum-lost");
     cluster().await("parked");
     recover_from(0);
+    EXPECT_TRUE(has_session());
 }
 
 TEST_F(LongQuorumLoss, TwoVolumesGoneReplicaZeroAmongThemNeedsTheToolThatRebuilds) {
