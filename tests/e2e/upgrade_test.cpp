@@ -107,6 +107,7 @@ TEST_F(Upgrade, OneCommandGoesFrom34To37AndLosesNothing) {
     ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
     EXPECT_TRUE(has(ran.out, "step 2 of 3: upgrade to etcd 3.6.16")) << ran.out;
     EXPECT_FALSE(has(ran.out, "downgrade")) << ran.out;
+    EXPECT_FALSE(has(cluster().command({"status"}).out, "downgrade"));
     expect_all_run(etcd_3_7, ids);
     for (int i = 0; i < 3; ++i) {
         const auto copies = cluster().copies(i);
@@ -162,7 +163,8 @@ TEST_F(Upgrade, MembersThatTheDatabaseMarksAsRemovedReach36) {
 // The members agree on the new cluster version only some seconds after the upgrade.
 TEST_F(Upgrade, OneCommandGoesBackFrom36To35RightAfterTheUpgrade) {
     const auto ids = form_with(etcd_3_5).member_ids(3);
-    ASSERT_EQ(upgrade(etcd_3_6).status, 0);
+    for (const char* replica : {"0", "1", "2"})
+        ASSERT_EQ(upgrade(etcd_3_6, {"--replica", replica}).status, 0);
     const Ran ran = upgrade(etcd_3_5);
     ASSERT_EQ(ran.status, 0) << ran.out << ran.err;
     expect_all_run(etcd_3_5, ids);

@@ -12,7 +12,7 @@ Exit fail(Exit exit, const std::string& line) {
 Exit fail(Exit exit, const Failure& failure) { return fail(exit, text_of(failure)); }
 
 void warn(const std::string& line) {
-    std::cerr << "quorate: warning: " << without_line_ends(line) << std::endl;
+    std::cerr << "quorate: warning: " + without_line_ends(line) + "\n" << std::flush;
 }
 
 }  // namespace quorate::cli

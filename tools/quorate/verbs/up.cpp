@@ -74,7 +74,7 @@ void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool 
     if (has_new_ca)
         std::cout
             << "a backup has no settings, such as the quota, its own retention or the release "
-               "of etcd; see quorate set, quorate backup enable and quorate upgrade"
+               "of etcd, which --etcd chooses; see quorate set and quorate backup enable"
             << std::endl;
     if (has_new_ca && plan.setup.tls)
         std::cout << "the CA is new, so every client needs new certificates: those in "

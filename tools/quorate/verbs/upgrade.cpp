@@ -9,6 +9,7 @@
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -55,6 +56,9 @@ class Upgrade {
             if (auto fits = try_arguments(binary_of(step), etcd_arguments_); !fits)
                 return fail(Exit::usage, fits.error());
         print_plan(path);
+        if (std::ranges::max(running) < Version{3, 5, 0} && wanted().version >= Version{3, 5, 0})
+            std::cout << "only a backup leads back to 3.4; to take one: "
+                      << target_.command("snapshot create", " STORE") << std::endl;
         return arguments_.only_plans ? Exit::ok : follow(path);
     }
 
@@ -156,7 +160,20 @@ class Upgrade {
                 cancel_downgrade(target_, minor_after(step));
             if (exit != Exit::ok) return exit;
         }
+        await_storage_version();
         return Exit::ok;
+    }
+
+    // etcd raises it within seconds. Until then the status looks like that of a prepared downgrade.
+    void await_storage_version() {
+        const auto is_behind = [&](const MemberReport& member) {
+            return !member.storage_version.empty() &&
+                   parse_version(member.storage_version) < minor_of(wanted().version);
+        };
+        Polling(target_, seconds(15)).until([&] {
+            const auto status = target_.status();
+            return status && std::ranges::none_of(status->members, is_behind);
+        });
     }
 
     const UpgradeArguments& arguments_;
