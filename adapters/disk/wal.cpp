@@ -159,7 +159,8 @@ bool is_v2_request(std::string_view payload) {
 }
 
 // Folds the records of all segments into the facts. Each `add_*` returns an empty string, or what
-// is wrong with the record.
+// is wrong with the record. The checksum does not cover its type, so they also refuse values that
+// only a record of another type can have.
 class Folder {
   public:
     enum class Checksum { good, bad };
@@ -227,7 +228,8 @@ class Folder {
             if (field.number == 3) position.index.value = field.value;
             if (field.number == 4) payload = field.bytes;
         }
-        if (reader.malformed() || position.index.value == 0) return "malformed entry";
+        if (reader.malformed() || position.index.value == 0 || (type != 0 && payload.empty()))
+            return "malformed entry";
         if (std::string wrong = place_entry(position); !wrong.empty()) return wrong;
         if (type == 0 && !payload.empty()) ++facts_.writes;
         note_conf_change(position.index, type, payload);
@@ -291,7 +293,8 @@ class Folder {
             if (field.number == 2) facts_.vote.value = field.value;
             if (field.number == 3) facts_.commit.value = field.value;
         }
-        return reader.malformed() ? "malformed HardState" : "";
+        const bool votes_without_term = facts_.term.value == 0 && facts_.vote.value != 0;
+        return reader.malformed() || votes_without_term ? "malformed HardState" : "";
     }
 
     std::string add_snapshot(std::string_view data) {
@@ -300,6 +303,8 @@ class Folder {
         for (ProtoField field; reader.next(field);) {
             if (field.number == 1) position.index.value = field.value;
             if (field.number == 2) position.term.value = field.value;
+            if (field.number == 3 && field.bytes.empty() && field.value != 0)
+                return "a snapshot record with a number in place of its members";
         }
         if (reader.malformed()) return "malformed snapshot record";
         if (position.index.value == 0) return {};

@@ -166,6 +166,19 @@ RC_GTEST_PROP(WalLaw, OfADamagedLogNothingButASoundBeginningIsRead, ()) {
     }));
 }
 
+// Random damage meets this byte, which no checksum covers, about once in 100,000 cases.
+RC_GTEST_PROP(WalLaw, ARecordOfAnotherTypeIsRefusedOrChangesNothing, ()) {
+    Log log = any_log();
+    constexpr std::size_t type_offset = 9;  // after the frame's length and the field's tag
+    const std::size_t record = below(static_cast<std::uint32_t>(log.records.size() - 1));
+    log.bytes[log.records[record].size + type_offset] = static_cast<char>(1 + below(5));
+    const auto read = read_log(log.bytes);
+    classify(!read, "refused");
+    if (!read) return;
+    RC_ASSERT(read->last == log.records.back().last);
+    RC_ASSERT(read->commit == log.records.back().commit);
+}
+
 // ---- the database
 
 void put(std::string& bytes, std::size_t at, std::uint64_t value, std::size_t size) {
