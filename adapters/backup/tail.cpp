@@ -172,8 +172,12 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
     const auto later = std::ranges::find_if(
         changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
     if (later == changes.end())
-        return FoundState{*state, "its newest change is from " + utc_text(complete_at) +
-                                      "; if clients wrote after that, those writes are missing"};
+        return FoundState{*state,
+                          "its last change before that time is from " + utc_text(complete_at) +
+                              "; if clients wrote in between, those writes are missing" +
+                              (state->age == 0 ? ""
+                                               : ". The cluster has left this timeline since, "
+                                                 "perhaps before that time; see snapshot list")};
     // Changes carry no time of their own, only that of the piece.
     if (later->at <= time + saving_delay)
         return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +

@@ -105,6 +105,25 @@ void keep_what_shrank(Backups store, const Indexes& own, Verdicts& verdicts) {
     }
 }
 
+// A snapshot without changes may be the only record of a state: after a restore, after a gap, or of
+// an idle cluster. Without it, a restore to that time would return an earlier state.
+void keep_recent_states(Backups store, Indexes dated, Instant now, Verdicts& verdicts) {
+    if (std::ranges::all_of(dated, [&](auto i) { return store[i].changes.empty(); })) return;
+    std::ranges::stable_sort(dated, {}, [&](auto i) { return store[i].taken_at; });
+    const auto is_older = [&](auto i) { return store[i].taken_at <= now - history_min; };
+    const auto recent = std::ranges::find_if_not(dated, is_older);
+    // Of the older ones only the last state counts, with which that period begins.
+    std::stable_sort(dated.begin(), recent,
+                     [&](auto a, auto b) { return ends_later(store[b], store[a]); });
+    HistoryPosition kept;
+    for (auto one = dated.begin(); one != dated.end(); ++one) {
+        const HistoryPosition position = store[*one].position();
+        if (one + 1 >= recent && verdicts[*one].may_go() && position > kept)
+            keep_for(verdicts[*one], "has a state of the last 24 hours");
+        if (!verdicts[*one].may_go()) kept = std::max(kept, position);
+    }
+}
+
 void judge_cluster(Backups store, const Indexes& own, const PruneRequest& request,
                    Verdicts& verdicts) {
     using enum RetentionVerdict::Oddity;
@@ -145,6 +164,7 @@ void judge_cluster(Backups store, const Indexes& own, const PruneRequest& reques
         else if (!store[i].changes.empty() && store[i].last_change() > request.now - history_min)
             keep_for(verdicts[i], "has changes from the last 24 hours");
     }
+    keep_recent_states(store, dated, request.now, verdicts);
 }
 
 }  // namespace

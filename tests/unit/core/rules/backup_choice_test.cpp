@@ -283,6 +283,28 @@ TEST_F(BackupRetention, KeepsWhatCameBeforeMostKeysWereDeletedUntilAPersonPrunes
     EXPECT_EQ(deleted({.last = 1}, true), (Names{"full", "at-23", "at-24"}));
 }
 
+TEST_F(BackupRetention, KeepsTheFirstSnapshotOfAnIdleClusterAfterARestoreOrAGap) {
+    add("undone", prod, 2, 8, now - hours(9));
+    add("restored", prod_restored, 1000, 0, now - hours(8));
+    add("same", prod_restored, 1000, 0, now - hours(7));
+    add("after-a-gap", prod_restored, 1005, 0, now - hours(6));
+    add("last", prod_restored, 1005, 0, now);
+    EXPECT_EQ(deleted({.last = 1}), Names{"same"});
+}
+
+TEST_F(BackupRetention, KeepsTheStateWithWhichTheLastDayBegan) {
+    add("older", prod, 1, 2, days_ago(4));
+    add("idle-since", prod, 2, 8, days_ago(3));
+    add("last", prod, 8, 0, now);
+    EXPECT_EQ(deleted({.last = 1}), Names{"older"});
+}
+
+TEST_F(BackupRetention, KeepsNoDayOfSnapshotsWithoutAContinuousBackup) {
+    add("first", prod, 2, 0, now - hours(1));
+    add("last", prod, 8, 0, now);
+    EXPECT_EQ(deleted({.last = 1}), Names{"first"});
+}
+
 TEST_F(BackupRetention, DeletesNothingOfAClusterThatWentBack) {
     add("before", prod, 26, 26);
     add("rolled-back", prod, 10, 10).behind = {prod.epoch, Revision{26}};
