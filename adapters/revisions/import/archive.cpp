@@ -303,10 +303,13 @@ class Encrypted final : public Reader {
     std::unique_ptr<store::ProgramFilter> age_;
 };
 
-bool is_database(std::string_view head) {
-    return head.starts_with(sqlite_magic) ||
-           (head.size() > 16 && head.substr(16, 4) == bbolt_magic);
+// The magic alone is not enough: zstd may leave that of a small database at the same offset. The
+// first page has the id 0, and no other format begins with a zero.
+bool is_bbolt(std::string_view head) {
+    return head.size() > 16 && head[0] == '\0' && head.substr(16, 4) == bbolt_magic;
 }
+
+bool is_database(std::string_view head) { return head.starts_with(sqlite_magic) || is_bbolt(head); }
 
 // `Format`: a TarReader or a ZipReader. vCluster alone begins the names in it with a slash.
 template <typename Format>
@@ -386,7 +389,7 @@ Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search,
         return head.size() >= offset && head.substr(offset).starts_with(magic);
     };
     const fs::path name = unwrapped(at.name);
-    if (has(16, bbolt_magic)) return std::make_unique<Database>(search, name);
+    if (is_bbolt(head)) return std::make_unique<Database>(search, name);
     if (has(0, sqlite_magic)) {
         QUORATE_TRY(search.note_found());
         search.kine = name;

@@ -59,6 +59,9 @@ long = "a/" * 120 + "snapshot.db"
 tar("gnu.tar.gz", tarfile.GNU_FORMAT, [(long, db)] + others)
 tar("pax.tar.gz", tarfile.PAX_FORMAT, [(long, db)] + others)
 tar("vcluster.tar.gz", tarfile.PAX_FORMAT, [("/vcluster/snapshot/release", b"{}"), ("/vcluster/snapshot/db", db)])
+# The name in this header puts bbolt's magic where a database has it, as zstd does by chance.
+packed = gzip.compress(db)
+write("magic.gz", packed[:3] + b"\x08" + packed[4:10] + b"backup" + db[16:20] + b"\0" + packed[10:])
 write("raw", db[:-32])
 )";
 
@@ -96,7 +99,7 @@ struct Archives : testing::Test {
 
 TEST_F(Archives, HoldTheSnapshotThatWentIn) {
     const auto all = backups();
-    ASSERT_EQ(all.size(), 13U);
+    ASSERT_EQ(all.size(), 14U);
     for (const fs::path& backup : all) {
         const auto unpacked = unpack_snapshot(backup, out / "x.db", key);
         ASSERT_TRUE(unpacked) << backup << " " << unpacked.error().what;
