@@ -319,7 +319,9 @@ TEST_F(PublicCases, EtcdOperator1051UsersOfEtcdDoNotLockTheAgentsOut) {
         const std::string status = cluster.command({"status"}).out;
         return status.find("authentication rejects the agents") != std::string::npos;
     });
-    cluster.await("a ready member", [&] { return cluster.member(0)["ready"] == true; });
+    // That release denies the agent even the member's status (docs/etcd-facts.md#status).
+    if (etcd_release()->version != Version{3, 6, 10})
+        cluster.await("a ready member", [&] { return cluster.member(0)["ready"] == true; });
     const std::string as_root = "--dial-timeout 1m --user root:pw ";
     const Ran saved = etcdctl(cluster, as_root + "snapshot save " + plain.string());
     ASSERT_EQ(saved.status, 0) << saved.err;
