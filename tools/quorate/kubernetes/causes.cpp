@@ -157,6 +157,9 @@ class Inquiry {
                 text_field(condition, "/lastTransitionTime"), step, std::move(command));
         };
         const Words nodes = by_kubectl({"describe", "nodes"});
+        if (mentions(message, "unbound immediate"))
+            return finding("wait until the scheduler has seen the pod's volume",
+                           by_kubectl({"get", "pvc"}));
         if (mentions(message, "Insufficient"))
             return finding(
                 "add a node, or lower controlPlane.statefulSet.resources.requests and delete the "
