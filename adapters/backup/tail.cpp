@@ -156,6 +156,23 @@ struct FoundState {
     std::string note = {};
 };
 
+// For a state that ends its backup before `time`. Later snapshots may show what came in between.
+std::string note_on_gap(std::span<const StoredBackup> backups, const Past& past,
+                        const Stretch& state, Instant complete_at, Instant time) {
+    bool timeline_went_on = state.age == 0;
+    for (const Stretch& one : past) {
+        const StoredBackup& later = backups[one.backup];
+        if (one.age != state.age || later.taken_at <= time) continue;
+        if (later.first == state.until) return {};
+        timeline_went_on = true;
+    }
+    return "its last change before that time is from " + utc_text(complete_at) +
+           "; if clients wrote in between, those writes are missing" +
+           (timeline_went_on
+                ? ""
+                : ". The cluster has left this timeline since, perhaps before that time");
+}
+
 Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup> backups,
                              const Past& past, Instant time) {
     const auto state = state_at(backups, past, time);
@@ -172,12 +189,7 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
     const auto later = std::ranges::find_if(
         changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
     if (later == changes.end())
-        return FoundState{*state,
-                          "its last change before that time is from " + utc_text(complete_at) +
-                              "; if clients wrote in between, those writes are missing" +
-                              (state->age == 0 ? ""
-                                               : ". The cluster has left this timeline since, "
-                                                 "perhaps before that time; see snapshot list")};
+        return FoundState{*state, note_on_gap(backups, past, *state, complete_at, time)};
     // Changes carry no time of their own, only that of the piece.
     if (later->at <= time + saving_delay)
         return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +
