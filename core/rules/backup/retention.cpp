@@ -109,12 +109,12 @@ void keep_what_shrank(Backups store, const Indexes& own, Verdicts& verdicts) {
 // an idle cluster. Without it, a restore to that time would return an earlier state.
 void keep_recent_states(Backups store, Indexes dated, Instant now, Verdicts& verdicts) {
     if (std::ranges::all_of(dated, [&](auto i) { return store[i].changes.empty(); })) return;
-    std::ranges::stable_sort(dated, {}, [&](auto i) { return store[i].taken_at; });
+    std::ranges::sort(dated, {}, [&](auto i) { return std::tuple(store[i].taken_at, i); });
     const auto is_older = [&](auto i) { return store[i].taken_at <= now - history_min; };
     const auto recent = std::ranges::find_if_not(dated, is_older);
     // Of the older ones only the last state counts, with which that period begins.
-    std::stable_sort(dated.begin(), recent,
-                     [&](auto a, auto b) { return ends_later(store[b], store[a]); });
+    std::sort(dated.begin(), recent,
+              [&](auto a, auto b) { return ends_later(store[b], store[a]); });
     HistoryPosition kept;
     for (auto one = dated.begin(); one != dated.end(); ++one) {
         const HistoryPosition position = store[*one].position();
