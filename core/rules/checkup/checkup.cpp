@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/membership_repair.hpp"
 #include "core/rules/version_gate.hpp"
 
 namespace quorate::checkup {
@@ -177,11 +178,13 @@ void judge_membership_stores(const DiskReport& member, const std::vector<MemberI
         add("etcd 3.6 would start with wrong members: " + difference,
             "run 3.5.26 or later before the upgrade to 3.6");
     }
-    std::string marked;
+    DatabaseMembers database{{}, {}, {}, removed};
     for (const StoredMember& one : member.stores->db)
-        if (std::ranges::count(removed, one.id) > 0 &&
-            std::ranges::count(member.stores->v2, one.id, &StoredMember::id) > 0)
-            marked += (marked.empty() ? "" : ", ") + hex(one.id);
+        database.listed.push_back(one.id);
+    const MembershipRepair repair = plan_membership_repair({3, 6, 0}, database, member.stores->v2);
+    std::string marked;
+    for (const MemberId id : repair.unmark)
+        marked += (marked.empty() ? "" : ", ") + hex(id);
     if (!marked.empty())
         add("etcd 3.6 would shut out live members that the database marks as removed: " + marked,
             "upgrade with Quorate, which takes out the marks; or replace these members first");
