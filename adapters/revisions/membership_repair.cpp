@@ -63,9 +63,10 @@ Result<std::string> repair_database(const fs::path& data_directory, const fs::pa
     const MembershipRepair repair = plan_membership_repair(binary, members, report.stores->v2);
     if (repair == MembershipRepair{}) return std::string();
     QUORATE_TRY(write_repaired(fs::canonical(db), repair));
-    std::string line = "the list of members in etcd's database was repaired";
+    std::string line =
+        "the list of members in etcd's database was repaired, and no key was changed";
     for (const MemberId id : repair.unlist)
-        line += "; " + hex(id) + " is left to the log";
+        line += "; etcd reads member " + hex(id) + " from its log instead";
     for (const MemberId id : repair.unmark)
         line += "; " + hex(id) + " is no longer marked as removed";
     return line;
