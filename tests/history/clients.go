@@ -122,6 +122,14 @@ func startLoad(history *History, cluster *Cluster, ofAll *etcd.Client, random *r
 	return load
 }
 
+// becomeIdle ends the requests once there is enough to compact and to restore. The last leases run
+// out by themselves.
+func (l *Load) becomeIdle() {
+	eventually(time.Minute, func() bool { return l.history.watched.Load() > 200 })
+	l.endRequests()
+	l.requests.Wait()
+}
+
 // stopRequests waits for the answers that are still open. Replicas from `replicas` on do not exist,
 // so their clients are closed instead.
 func (l *Load) stopRequests(replicas int) {

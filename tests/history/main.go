@@ -25,6 +25,7 @@ type Options struct {
 	settleTime time.Duration
 	isolated   bool
 	servers    bool
+	idle       bool
 	soak       time.Duration
 }
 
@@ -43,6 +44,7 @@ func parseOptions() Options {
 	flag.DurationVar(&o.settleTime, "settle", 5*time.Minute, "time limit for becoming steady")
 	flag.BoolVar(&o.isolated, "isolated", false, "the network and the mounts are this run's own")
 	flag.BoolVar(&o.servers, "servers", false, "run `quorate server` on several machines; needs root")
+	flag.BoolVar(&o.idle, "idle", false, "clients only watch while the steps are played")
 	flag.DurationVar(&o.soak, "soak", 0, "instead of a plan, watch one cluster's growth for this long")
 	flag.Parse()
 	o.releases, o.settings = strings.Split(*releases, ","), strings.Fields(*settings)

@@ -9,6 +9,10 @@ test('history-long', history,
   args: ['-seed', '0', '-rounds', '20'],
   env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
   suite: ['history', 'long'], is_parallel: false, timeout: 7200)
+test('history-idle-long', history,
+  args: ['-idle', '-seed', '0', '-rounds', '10'],
+  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
+  suite: ['history', 'long'], is_parallel: false, timeout: 7200)
 test('history-soak-long', history,
   args: ['-soak', '2h', '-seed', '0'],
   env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_HISTORY_ETCD': '3.6'}, depends: quorate,

@@ -126,6 +126,9 @@ func (r *Round) play(plan []string, random *rand.Rand) {
 	defer stopFollowing()
 	go followEndpoints(following, r.client, r.cluster)
 	load := startLoad(r.history, r.cluster, r.client, random)
+	if r.options.idle {
+		load.becomeIdle()
+	}
 	periods, steady := r.playSteps(steps, random)
 	load.stopRequests(r.size)
 	if steady {
