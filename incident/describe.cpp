@@ -5,6 +5,7 @@
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "incident/wording.hpp"
 
 namespace quorate::incident {
@@ -53,7 +54,9 @@ std::string fault_of_probe(const Facts& facts, const MemberStatus& status) {
                std::none_of(facts.probes.begin(), facts.probes.end(),
                             [&](const auto& probe) { return probe.second.status.*alarm; });
     };
-    if (begins(&MemberStatus::alarm_corrupt)) return "etcd reported a CORRUPT alarm";
+    if (begins(&MemberStatus::alarm_corrupt))
+        return has_migration_mark(status.accused) ? "a migration closed the cluster"
+                                                  : "etcd reported a CORRUPT alarm";
     if (begins(&MemberStatus::alarm_nospace)) return "etcd reported a NOSPACE alarm";
     return {};
 }

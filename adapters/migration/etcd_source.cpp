@@ -12,6 +12,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/users.hpp"
+#include "core/rules/migration_mark.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -86,11 +87,8 @@ class EtcdSource final : public Source {
         return news;
     }
 
-    // A member reports an alarm of its own, so the one that was asked does.
     Result<Revision> close() override {
-        const MemberStatus before = client_->status(source_deadline);
-        const auto armed =
-            client_->arm(before.member_id, etcd::AlarmKind::corrupt, source_deadline);
+        const auto armed = client_->arm(migration_mark, etcd::AlarmKind::corrupt, source_deadline);
         if (!std::holds_alternative<Done>(armed)) return failure_of(armed, name_);
         return revision_while_closed();
     }
@@ -109,11 +107,21 @@ class EtcdSource final : public Source {
         const auto alarms = client_->alarms(source_deadline);
         const auto* all = std::get_if<std::vector<etcd::Alarm>>(&alarms);
         if (all == nullptr) return failure_of(alarms, name_);
+        bool is_damaged = false;
         for (const etcd::Alarm& alarm : *all) {
             if (alarm.kind != etcd::AlarmKind::corrupt) continue;
+            if (alarm.member != migration_mark) {
+                is_damaged = true;
+                continue;
+            }
             const auto disarmed = client_->disarm(alarm.member, alarm.kind, source_deadline);
             if (!std::holds_alternative<Done>(disarmed)) return failure_of(disarmed, name_);
         }
+        if (is_damaged)
+            return refused(
+                "has a CORRUPT alarm that no migration has raised, and refuses writes; "
+                "repair the member that differs, then run etcdctl alarm disarm",
+                name_);
         return {};
     }
 
@@ -126,7 +134,7 @@ class EtcdSource final : public Source {
   private:
     Result<Revision> revision_while_closed() const {
         const MemberStatus now = client_->status(source_deadline);
-        if (!now.serves || !now.alarm_corrupt)
+        if (!now.serves || !has_migration_mark(now.accused))
             return unavailable("did not confirm that it refuses writes", name_);
         return now.revision;
     }

@@ -5,12 +5,16 @@
 #include "core/facts/evidence.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
+#include "core/rules/migration_mark.hpp"
 
 namespace quorate {
 namespace {
 
 bool content_is_in_doubt(const State& state) { return content_is_doubted(state.facts); }
 bool doubt_is_gone(const State& state) { return !content_is_doubted(state.facts); }
+bool migration_has_closed_it(const State& state) {
+    return has_migration_mark(accused(state.facts));
+}
 bool members_differ_without_majority(const State& state) {
     return judged_since_alarm(state) && state.facts.judged.verdict == HashVerdict::undecided;
 }
@@ -68,6 +72,9 @@ constexpr Rule<AlarmState> rules[] = {
     // id  while      when                   do      then       because
     {K01,  clear,     content_is_in_doubt,   begin,  raised,    "the members' content may differ; compares it immediately"},
     {K02,  raised,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
+    {K12,  raised,    migration_has_closed_it, parked,
+          "a migration to another cluster has closed this one, so it refuses writes; its data is kept",
+          {"stop this cluster once the migration is done. Only to use it again, without what was written to the new one, run", ActionKind::disarm_alarm}},
     {K04,  raised,    members_differ_without_majority, parked,
           "the members' content differs, and there is no majority to decide which is correct",
           "compare the members (etcdctl endpoint hashkv --cluster); first remove any member that is not serving, then the one with bad data: etcdctl member remove ID"},
@@ -85,6 +92,7 @@ constexpr Rule<AlarmState> rules[] = {
     {K05,  disarming, doubt_is_gone,         begin,  clear,     "the alarm is disarmed"},
     {K06,  disarming, disarming_had_time,    begin,  raised,    "the alarm is still active; compares the members again"},
     {K07,  parked,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
+    {wait, parked,    migration_has_closed_it},
     {K08,  parked,    members_can_be_judged, begin,  raised,    "the members' content can be checked again"}
 };
 // clang-format on

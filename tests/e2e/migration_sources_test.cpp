@@ -141,6 +141,38 @@ TEST_F(MigrationSources, AKilledEtcdMovesInAndStartsAgainOnlyAfterAbort) {
     EXPECT_EQ(keys_in_old(), moved);
 }
 
+TEST_F(MigrationSources, AClusterOfQuorateStaysClosedUntilAbort) {
+    Cluster source(single());
+    source.put("/a", "x");
+    const std::string address = source.status()["members"][0]["client_url"];
+    const Cluster cluster(single());
+    const Ran planned = cluster.command(
+        {"migrate", "plan", address, "--cert-dir", source.layout().pki(), "--output", "json"});
+    ASSERT_EQ(planned.status, 0) << planned.err;
+    const Ran moved = cluster.command(
+        {"migrate", "apply", "--token", nlohmann::json::parse(planned.out)["token"]});
+    ASSERT_EQ(moved.status, 0) << moved.err;
+    EXPECT_NE(source.await_parked().dump().find("a migration"), std::string::npos);
+    EXPECT_FALSE(
+        std::holds_alternative<Revision>(source.serving_client()->put("/b", "x", seconds(30))));
+
+    const Ran aborted =
+        run({quorate_binary(), "migrate", "abort", address, "--cert-dir", source.layout().pki()});
+    ASSERT_EQ(aborted.status, 0) << aborted.err;
+    source.await_steady(1);
+    source.put("/b", "x");
+}
+
+TEST_F(MigrationSources, AbortLeavesAnAlarmOfEtcdItself) {
+    const Cluster cluster(single());
+    start_etcd(cluster, data);
+    ASSERT_TRUE(serves());
+    ASSERT_TRUE(std::holds_alternative<Done>(
+        client->arm(MemberId{}, etcd::AlarmKind::corrupt, seconds(30))));
+    EXPECT_NE(run({quorate_binary(), "migrate", "abort", url}).status, 0);
+    EXPECT_TRUE(client->status(seconds(30)).alarm_corrupt);
+}
+
 TEST_F(MigrationSources, BackWritesASnapshotThatEtcdRestores) {
     const Cluster cluster(single());
     make_table();

@@ -4,6 +4,7 @@
 
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/membership_repair.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "core/rules/version_gate.hpp"
 
 namespace quorate::checkup {
@@ -119,7 +120,10 @@ void judge_member(const Member& member, bool sees_peer_ports, Checkup& result) {
     if (member.status.alarm_nospace)
         result.findings.push_back({"alarm", name + " has the alarm NOSPACE",
                                    "compact, defragment, then run etcdctl alarm disarm"});
-    if (member.status.alarm_corrupt)
+    if (has_migration_mark(member.status.accused))
+        result.findings.push_back({"alarm", name + " refuses writes, because it was migrated",
+                                   "use the new cluster, or go back with quorate migrate abort"});
+    else if (member.status.alarm_corrupt)
         result.findings.push_back(
             {"alarm", name + " has the alarm CORRUPT",
              "replace the member that differs, then run etcdctl alarm disarm"});

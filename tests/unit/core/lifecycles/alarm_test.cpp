@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/lifecycles/member.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::alarm {
@@ -146,6 +147,13 @@ TEST(Alarm, WaitsForAPersonWhenItAccusesTheOnlyMember) {
     State state = alarmed({member_id(0)});
     state.facts.list = list_of(1);
     EXPECT_EQ("K11 -> parked", moved(turn_alarm(state)));
+}
+
+TEST(Alarm, OfAMigrationStaysAlthoughAllMembersAgree) {
+    State state = compared(alarmed({migration_mark}), HashVerdict::equal);
+    EXPECT_EQ("K12 -> parked", moved(turn_alarm(state)));
+    state.alarm.phase = parked;
+    EXPECT_EQ("none", moved(turn_alarm(state)));
 }
 
 TEST(Alarm, EndsTheWaitForAPersonWhenAThirdMemberDecides) {
