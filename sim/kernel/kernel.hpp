@@ -50,7 +50,8 @@ struct Kernel {
     }
 
     // A life begins one second after zero, because the core uses the instant zero for "never".
-    Instant now{1'000'000};
+    static constexpr Instant beginning{1'000'000};
+    Instant now = beginning;
     Turn turn{now, {}, 0};  // the turn that runs now; everything before it has happened
     Queue queue;
     Streams streams;

@@ -5,7 +5,7 @@
 //       (sim/report/milestones); `quorate sim run --scenario FILE --rewrite` writes it
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
 //   compaction off                      the agents compact only after an alarm
-//   clients idle                        no client writes
+//   idle-after 20s                      from then on no client writes
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
@@ -20,6 +20,7 @@
 //       "hold 0 for 20s"; without a time it lasts until the faults end, or until
 //   heal · free N · thaw N              end faults of the network, a held replica, a frozen one
 //   accuse no-member · disarm N|no-member|nospace · store MIB · erase MIB · approve
+//   accuse migrated · disarm migrated   a migration closes this cluster, or reopens it
 //   take-over                           on servers: gives up the acceptors that an agent misses
 //   adopt N · undo N · interrupt N      starts `quorate adopt apply` or `undo` there, or kills it
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
@@ -48,6 +49,7 @@
 
 #include "core/base/names.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "sim/report/milestones.hpp"
 #include "sim/run/run.hpp"
 #include "sim/tape/tape.hpp"
@@ -122,8 +124,8 @@ class Runner {
             config_.backs_up = value == "on";
         } else if (what == "compaction") {
             compacts_ = value != "off";
-        } else if (what == "clients" && value == "idle") {
-            config_.put_period = hours(24);
+        } else if (what == "idle-after" && parse_span(value)) {
+            config_.idle_after = parse_span(value);
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
         } else if (what == "begin" && value == "adoption") {
@@ -287,6 +289,8 @@ class Runner {
         MemberId id;
         if (const auto one = replica(words, 1)) {
             if (const EtcdData* data = world_->cluster.data(*one)) id = data->id;
+        } else if (words.size() == 2 && words[1] == "migrated") {
+            id = migration_mark;
         } else if (words.size() != 2 || words[1] != "no-member") {
             return "accuse and disarm need a replica or \"no-member\"";
         }

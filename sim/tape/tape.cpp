@@ -331,7 +331,12 @@ Tape draw_tape(const TapeOptions& options) {
     tape.backs_up = scramble(options.seed) % 8 == 3;  // leaves the other draws as they are
     tape.compacts = scramble(options.seed) / 8 % 4 != 0;
     tape.faults_end = Span{options.until.us * 6 / 10};
-    Writer(options, tape).write(Span{options.until.us / 15}, tape.faults_end);
+    const Span faults_begin{options.until.us / 15};
+    if (options.idles) {
+        const Span moments[] = {{}, faults_begin, draws.between(faults_begin, tape.faults_end)};
+        tape.idle_after = moments[draws.below(std::size(moments))];
+    }
+    Writer(options, tape).write(faults_begin, tape.faults_end);
     return tape;
 }
 
@@ -349,6 +354,7 @@ Config config_of(const Tape& tape) {
     config.volumes = tape.volumes;
     config.backs_up = tape.backs_up;
     config.policy.compacts = tape.compacts;
+    config.idle_after = tape.idle_after;
     return config;
 }
 
@@ -360,8 +366,8 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
          << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
-         << "\nreplicas " << tape.replicas
-         << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
+         << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "") << "\nreplicas "
+         << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
         text << "at ";
         if (episode.command != 0)
@@ -401,6 +407,8 @@ class Reader {
             tape_.backs_up = value == "on";
         else if (words[0] == "compaction")
             tape_.compacts = value != "off";
+        else if (words[0] == "idle-after" && parse_span(value))
+            tape_.idle_after = parse_span(value);
         else if (words[0] == "place" && value == "servers")
             tape_.place = PlaceKind::servers;
         else if (words[0] == "begin" && value == "adoption")

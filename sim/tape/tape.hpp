@@ -25,6 +25,7 @@ struct Tape {
     bool compacts = true;   // Policy::compacts
     bool adopts = false;    // Config::adopts, by a person who tries at random
     bool owner_removes = false;
+    std::optional<Span> idle_after;  // Config::idle_after
     Span faults_end;
     bool approves = true;           // an operator approves the rebuild of a parked cluster
     std::vector<Episode> episodes;  // by time; first those that wait for a command
@@ -38,6 +39,7 @@ struct TapeOptions {
     std::optional<Version> version;  // else drawn
     std::vector<Fault> faults;       // empty: all may be drawn
     bool grows = false;  // a client that never compacts writes in every life, not in a fifth
+    bool idles = false;  // clients never write, or stop before the faults end
     PlaceKind place = PlaceKind::pods;
     bool adopts = false;
 };

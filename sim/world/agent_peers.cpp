@@ -136,6 +136,8 @@ void Agent::send_report(std::uint8_t peer, bool answered) {
     peers_[peer].reported_at = world_.kernel.now;
     ReportInTransit& letter = other.post_letter();
     write_report(letter.report);
+    // The real agent notes what it has sent, so the truth is news once a false report has ended.
+    if (false_reports_) peers_[peer].reported_content = without_growth(letter.report.content);
     letter.from = self_;
     letter.answered = answered;
 }

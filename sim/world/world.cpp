@@ -8,6 +8,8 @@
 namespace quorate::sim {
 namespace {
 
+constexpr Span put_period = milliseconds(500);
+
 bool affects_member_list(EntryKind kind) {
     return kind == EntryKind::add_voter || kind == EntryKind::add_learner ||
            kind == EntryKind::promote || kind == EntryKind::remove || kind == EntryKind::publish;
@@ -70,7 +72,7 @@ World::World(Config given)
     first.kind = Kind::audit;
     kernel.schedule(milliseconds(500), first);
     first.kind = Kind::client_put;
-    kernel.schedule(config.put_period, first);
+    kernel.schedule(put_period, first);
 }
 
 World::World(const World& origin) : World(origin.config) { *this = origin; }
@@ -148,7 +150,8 @@ void World::happen(const Happening& what) {
             if (config.adopts) owner.tick();
             return reconcile();
         case Kind::client_put:
-            kernel.schedule(config.put_period, what);
+            if (config.idle_after && kernel.now > Kernel::beginning + *config.idle_after) return;
+            kernel.schedule(put_period, what);
             return put();
         case Kind::audit:
             kernel.schedule(milliseconds(500), what);

@@ -44,12 +44,12 @@ struct Config {
     Retention volumes = Retention::retain;
     std::uint64_t snapshot_count = 10'000;  // as agents set it [etcd_arguments.cpp]
     Span pod_grace = seconds(60);
-    std::uint64_t quota_mib = 100;  // of each member's database, from its next start on
-    Span put_period = milliseconds(500);
-    bool backs_up = false;          // the agents know a store for backups
-    bool begins_with_data = false;  // the cluster begins with a restore
-    bool adopts = false;            // etcd runs without Quorate at first
-    bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
+    std::uint64_t quota_mib = 100;   // of each member's database, from its next start on
+    std::optional<Span> idle_after;  // since the beginning; from then on no client writes
+    bool backs_up = false;           // the agents know a store for backups
+    bool begins_with_data = false;   // the cluster begins with a restore
+    bool adopts = false;             // etcd runs without Quorate at first
+    bool owner_removes = false;      // in pods: its manager removes a member when the pod ends
     OwnerHabit owner_habit = OwnerHabit::waits;
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;

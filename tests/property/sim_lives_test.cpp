@@ -88,6 +88,18 @@ TEST(Lives, EachKeepsTheInvariantsAndSettles) {
     EXPECT_LT(lives().parked, number / 3) << "most lives end as desired";
 }
 
+TEST(Lives, WithIdleClientsKeepTheInvariantsAndSettle) {
+    std::uint64_t without_writes = 0;
+    RunOptions options;
+    options.idles = true;
+    for (options.seed = 1; options.seed <= number_of_lives() / 10; ++options.seed) {
+        const RunVerdict verdict = run_seed(options);
+        EXPECT_TRUE(verdict.good()) << "--idle --seed " << options.seed << ": " << verdict.what;
+        without_writes += verdict.acknowledged == 0 ? 1 : 0;
+    }
+    EXPECT_GT(without_writes, number_of_lives() / 100);
+}
+
 // Names of the waived cells of the coverage report. Each line has its reason after a tab.
 std::vector<std::string> waived() {
     std::vector<std::string> names;

@@ -33,6 +33,7 @@ std::optional<sim::RunOptions> options_of(const LifeArguments& asked) {
     if (asked.servers) options.place = sim::PlaceKind::servers;
     options.adopts = asked.adopts;
     options.grows = asked.grows;
+    options.idles = asked.idles;
     const auto no = [](const std::string& why) {
         fail(Exit::usage, why);
         return std::nullopt;
@@ -90,6 +91,7 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--servers", servers, "no host keeps the record; the agents agree on it");
     verb.add_flag("--adopting", adopts, "lives that take over an etcd that runs");
     verb.add_flag("--growing", grows, "a client that never compacts writes in every life");
+    verb.add_flag("--idle", idles, "clients never write, or stop before the faults end");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

@@ -21,6 +21,7 @@ struct LifeArguments {
     bool servers = false;
     bool adopts = false;
     bool grows = false;
+    bool idles = false;
 
     // All but the seed and the tape.
     void add_options(const Verb& verb);
