@@ -134,8 +134,6 @@ std::optional<Piece> parse_piece(std::string_view name) {
 
 // Between a write and the time that its piece has, unless the store was away.
 constexpr Span usual_delay = seconds(70);
-// The same for any key but those that Kubernetes renews all the time.
-constexpr Span saving_delay = seconds(5);
 
 Point point_of(const Listed& listed, const Stretch& stretch) {
     const Manifest& snapshot = listed.snapshots[stretch.backup];
@@ -156,23 +154,6 @@ struct FoundState {
     std::string note = {};
 };
 
-// For a state that ends its backup before `time`. Later snapshots may show what came in between.
-std::string note_on_gap(std::span<const StoredBackup> backups, const Past& past,
-                        const Stretch& state, Instant complete_at, Instant time) {
-    bool timeline_went_on = state.age == 0;
-    for (const Stretch& one : past) {
-        const StoredBackup& later = backups[one.backup];
-        if (one.age != state.age || later.taken_at <= time) continue;
-        if (later.first == state.until) return {};
-        timeline_went_on = true;
-    }
-    return "its last change before that time is from " + utc_text(complete_at) +
-           "; if clients wrote in between, those writes are missing" +
-           (timeline_went_on
-                ? ""
-                : ". The cluster has left this timeline since, perhaps before that time");
-}
-
 Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup> backups,
                              const Past& past, Instant time) {
     const auto state = state_at(backups, past, time);
@@ -185,11 +166,22 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
                        "the store");
     }
     const Instant complete_at = point_of(listed, *state).complete_at;
+    const TimeCoverage coverage = coverage_until(backups, past, *state, time);
+    if (coverage == TimeCoverage::gap)
+        return refused("does not show the state at " + utc_text(time) +
+                           ": the nearest before it is from " + utc_text(complete_at) +
+                           ", and the cluster may have been written to or restored in between; to "
+                           "use that state, give --revision " +
+                           std::to_string(state->until.value) + " instead of the time",
+                       "the store");
+    if (coverage == TimeCoverage::open_end)
+        return FoundState{*state, "its last change before that time is from " +
+                                      utc_text(complete_at) +
+                                      "; if clients wrote in between, those writes are missing"};
     const auto& changes = backups[state->backup].changes;
     const auto later = std::ranges::find_if(
         changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
-    if (later == changes.end())
-        return FoundState{*state, note_on_gap(backups, past, *state, complete_at, time)};
+    if (later == changes.end()) return FoundState{*state};
     // Changes carry no time of their own, only that of the piece.
     if (later->at <= time + saving_delay)
         return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +

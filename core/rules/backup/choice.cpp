@@ -319,6 +319,20 @@ std::optional<Stretch> state_at(Store store, const Past& past, Revision at) {
     });
 }
 
+TimeCoverage coverage_until(Store store, const Past& past, const Stretch& state, Instant at) {
+    const StoredBackup& chosen = store[state.backup];
+    if (state.until < chosen.reach()) return TimeCoverage::whole;
+    bool went_on = state.age > 0;
+    for (const Stretch& one : past) {
+        const StoredBackup& later = store[one.backup];
+        if (one.age != state.age || later.taken_at <= at) continue;
+        if (later.first == state.until) return TimeCoverage::whole;
+        went_on = true;
+    }
+    return went_on && at > chosen.last_change() + saving_delay ? TimeCoverage::gap
+                                                               : TimeCoverage::open_end;
+}
+
 bool has_stale_users(Store store, const Stretch& state) {
     const StoredBackup& chosen = store[state.backup];
     return std::any_of(store.begin(), store.end(), [&](const StoredBackup& other) {

@@ -14,6 +14,10 @@
 
 namespace quorate {
 
+// A change is saved within this time, unless the store is away or Kubernetes renews its key all the
+// time. So a state is known by its time only this closely.
+inline constexpr Span saving_delay = seconds(5);
+
 // An empty field leaves the choice open.
 struct BackupRequest {
     BackupOwner asker = {};     // the cluster that is to be restored, if it still knows itself
@@ -56,6 +60,15 @@ std::variant<Past, Undecided> choose_past(std::span<const StoredBackup> store,
 std::optional<Stretch> state_at(std::span<const StoredBackup> store, const Past& past, Instant at);
 // nullopt: no stretch has exactly this revision.
 std::optional<Stretch> state_at(std::span<const StoredBackup> store, const Past& past, Revision at);
+
+// What the store shows of the time between a state that state_at() has found and `at`.
+enum class TimeCoverage {
+    whole,     // no change is missing
+    open_end,  // the store has nothing later, or `at` is within `saving_delay` of the state
+    gap,       // the cluster went on, perhaps before `at`, so a person must choose a state
+};
+TimeCoverage coverage_until(std::span<const StoredBackup> store, const Past& past,
+                            const Stretch& state, Instant at);
 
 // Whether another snapshot shows that users or roles had changed before this state.
 bool has_stale_users(std::span<const StoredBackup> store, const Stretch& state);

@@ -60,6 +60,11 @@ struct Backups : testing::Test {
         return text_of(state_at(store, std::get<Past>(choose_past(store, request)), moment));
     }
 
+    TimeCoverage coverage(Instant time) const {
+        const Past past = std::get<Past>(choose_past(store, {}));
+        return coverage_until(store, past, state_at(store, past, time).value(), time);
+    }
+
     // By a person, or after the snapshot that was added last.
     Names deleted(const Retention& keep, bool by_person = false) const {
         const auto after = by_person ? std::nullopt : std::optional(store.size() - 1);
@@ -98,6 +103,25 @@ TEST_F(BackupChoice, KnowsThatChangesAfterAnOlderSnapshotLackItsSuccessorsUsers)
     add("new", prod, 20, 20).auth = {2, false};
     EXPECT_TRUE(has_stale_users(store, {0, Revision{30}}));
     EXPECT_FALSE(has_stale_users(store, {0, Revision{20}}));
+}
+
+TEST_F(BackupChoice, StopsAtATimeWhoseChangesAreNotInTheStore) {
+    add("a", prod, 1, 26, days_ago(9));
+    add("b", prod, 40, 40, days_ago(5));
+    add("idle", prod, 40, 40, days_ago(3));
+    EXPECT_EQ(coverage(days_ago(9) + seconds(10)), TimeCoverage::whole);
+    EXPECT_EQ(coverage(days_ago(7)), TimeCoverage::gap);
+    EXPECT_EQ(coverage(days_ago(4)), TimeCoverage::whole);
+    EXPECT_EQ(coverage(days_ago(1)), TimeCoverage::open_end);
+}
+
+TEST_F(BackupChoice, StopsAtATimeThatMayBeAfterARestore) {
+    BackupOwner next = prod;
+    next.epoch = Epoch{2};
+    next.timeline = ClusterId{0xa2};
+    add("a", prod, 1, 26, days_ago(9));
+    add("b", next, 1000, 1000, days_ago(5)).ancestry = fork(prod, 10, 26);
+    EXPECT_EQ(coverage(days_ago(7)), TimeCoverage::gap);
 }
 
 TEST_F(BackupChoice, StopsAtSeveralClusters) {
