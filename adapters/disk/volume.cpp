@@ -18,7 +18,7 @@ namespace quorate::disk {
 namespace fs = std::filesystem;
 namespace {
 
-constexpr std::uint32_t copies_kept = 2;        // copies made before upgrades
+constexpr std::uint32_t copies_kept = 3;        // one upgrade from 3.4 to 3.7 makes so many
 constexpr std::uint64_t inodes_wanted = 1'000;  // with fewer free inodes it counts as full
 
 constexpr std::string_view copying_suffix = ".copying";  // at the end of a copy that is being made

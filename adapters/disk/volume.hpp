@@ -97,7 +97,7 @@ struct Upgrade {
 };
 
 // A newer minor release of etcd changes the files so that older releases cannot read them. Before
-// its first start the data directory is copied, and the two newest copies are kept. Returns the
+// its first start the data directory is copied, and the three newest copies are kept. Returns the
 // copy's name. The name is empty when this is no upgrade, there is no data, or this upgrade already
 // has its copy. Refused while the db is in use, and when the copy would leave too little space.
 Result<std::string> keep_before_upgrade(const Volume& volume, const Upgrade& upgrade);

@@ -33,9 +33,12 @@ bool is_left_out(const disk::DbRecord& record, const MembershipRepair& repair) {
 Result<void> write_repaired(const fs::path& db, const MembershipRepair& repair) {
     struct stat before {};
     if (::stat(db.c_str(), &before) != 0) return failed("examine", errno, db);
-    QUORATE_TRY(check_room(db, static_cast<std::uint64_t>(before.st_size)));
     // etcd deletes files of this prefix when it starts, should a crash leave one.
     const Scratch repaired(db.parent_path() / "db.tmp.repaired");
+    // Until then such a file would take the room that this attempt needs.
+    for (const char* suffix : {"", ".written"})
+        QUORATE_TRY(remove_tree(repaired.path().string() + suffix));
+    QUORATE_TRY(check_room(db, static_cast<std::uint64_t>(before.st_size)));
     SnapshotWriter writer(repaired.path(), disk::Sync::follows);
     QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")

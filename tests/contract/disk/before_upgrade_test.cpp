@@ -60,12 +60,14 @@ TEST_F(BeforeUpgrade, WhatTheFormerReleaseWroteSinceIsInTheNextCopy) {
     EXPECT_EQ(bytes_of(copy(name) / "member" / "snap" / "some"), "two");
 }
 
-TEST_F(BeforeUpgrade, TheTwoNewestCopiesStay) {
+TEST_F(BeforeUpgrade, TheThreeNewestCopiesStay) {
     write("one");
     const std::string first = keep({3, 4, 23}, old);
     ASSERT_NE(keep(old, next), "");
     ASSERT_NE(keep(next, {3, 7, 3}), "");
-    EXPECT_THAT(copies(), SizeIs(2));
+    EXPECT_TRUE(fs::exists(copy(first)));
+    ASSERT_NE(keep({3, 7, 3}, {3, 8, 0}), "");
+    EXPECT_THAT(copies(), SizeIs(3));
     EXPECT_FALSE(fs::exists(copy(first)));
 }
 
