@@ -201,7 +201,7 @@ quorate:
     snapshot: ""
     cluster: ""
     timeline: ""
-    to: ""
+    at: ""  # such as 2026-12-22T14:03:00Z
     revision: 0
     beforeDelete: ""
     signedBy: ""

@@ -33,7 +33,7 @@ Result<agent::RestoreSource> source_in_variables() {
                        "quorate.beginFrom.giveUp");
     source.give_up = *consent;
     agent::MomentArguments arguments;
-    if (const std::string time = variable("QUORATE_BEGIN_TO"); !time.empty()) arguments.time = time;
+    if (const std::string time = variable("QUORATE_BEGIN_AT"); !time.empty()) arguments.time = time;
     if (const std::string key = variable("QUORATE_BEGIN_BEFORE_DELETE"); !key.empty())
         arguments.deleted_key = key;
     if (const std::string text = variable("QUORATE_BEGIN_REVISION"); !text.empty()) {
@@ -44,7 +44,7 @@ Result<agent::RestoreSource> source_in_variables() {
     if (arguments.time.has_value() + arguments.deleted_key.has_value() +
             arguments.revision.has_value() >
         1)
-        return refused("set only one of to, revision and beforeDelete", "quorate.beginFrom");
+        return refused("set only one of at, revision and beforeDelete", "quorate.beginFrom");
     const auto moment = moment_of(arguments);
     if (!moment) return refused(text_of(moment.error()), "quorate.beginFrom");
     source.moment = *moment;
