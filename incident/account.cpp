@@ -234,6 +234,7 @@ void Account::update_view() {
     view_.stopping = facts.stop_requested || state_.now < planned_stop_until_ ||
                      (facts.desired && facts.desired->replicas == 0);
     view_.phase = view_.exited ? "stopped" : parked_.empty() ? phase_of(state_) : "parked";
+    view_.adopting = is_adopting(facts.record);
     view_.forming = facts.record && facts.record->epoch <= Epoch{1} &&
                     facts.record->stage != RecordStage::formed;
     view_.members.clear();

@@ -20,6 +20,7 @@ struct View {
     std::optional<Leader> leader;
     std::string phase;
     bool forming = false;
+    bool adopting = false;
     bool stopping = false;
     bool exited = false;
     bool operator==(const View&) const = default;

@@ -103,6 +103,19 @@ bool is_meant_to_stop(Ordinal replica, Instant at, const std::vector<Account>& a
     });
 }
 
+// An adoption stops the member before its agent first runs, so its journal begins in this period.
+bool is_handed_over(Ordinal replica, Instant from, Instant to, const std::vector<Account>& accounts,
+                    Instant end) {
+    const auto own = std::ranges::find(accounts, replica, &Account::replica);
+    const auto adopts = [&](const Account& account) {
+        const View* view = view_at(account, from, end);
+        return view != nullptr && view->adopting;
+    };
+    return own != accounts.end() && !own->views().empty() && to < end &&
+           own->views().front().from + hiccup_max > from && own->views().front().from <= to &&
+           std::ranges::any_of(accounts, adopts);
+}
+
 // A hung etcd, a dead node and a partition are no event in the journal of the replica itself.
 void add_dropouts(const Lane& lane, const std::vector<Account>& accounts, Incident& incident) {
     for (std::size_t i = 1; i < lane.health.size(); ++i) {
@@ -118,11 +131,12 @@ void add_dropouts(const Lane& lane, const std::vector<Account>& accounts, Incide
                                                                     : nullptr;
         if (what == nullptr || is_meant_to_stop(lane.replica, from, accounts, incident.to))
             continue;
+        const bool is_planned = is_handed_over(lane.replica, from, to, accounts, incident.to);
         incident.entries.push_back(
             {from,
              lane.replica,
-             Kind::fault,
-             named(lane.replica) + what,
+             is_planned ? Kind::request : Kind::fault,
+             named(lane.replica) + (is_planned ? " stopped, and was adopted" : what),
              {},
              "no agent saw the replica serving for the next " + lasting(to - from)});
     }

@@ -94,6 +94,25 @@ TEST_F(Summary, AnOperationThatLastsIntoTheReportKeepsItsBeginning) {
     EXPECT_EQ(summary().find("(first)"), std::string::npos);
 }
 
+TEST_F(Summary, TheStopOfAMemberThatIsAdoptedIsNoFault) {
+    begin(1);
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    record.revision.value = 1;
+    record.replicas[Ordinal{1}].claim = VolumeClaim::foreign;
+    see(0, 2, RecordSeen{record, ""});
+    probe(0, 3, "s-s");
+    accounts.emplace_back(Ordinal{1});
+    start(1, 5);
+    probe(0, 5, "sss");
+    for (const std::uint32_t agent : {0U, 1U}) {
+        probe(agent, 7, "ss-");
+        probe(agent, 9, "sss");
+    }
+    EXPECT_EQ(summary().find("replica 1 became unreachable"), std::string::npos) << summary();
+    EXPECT_SAYS("replica 2 became unreachable");
+}
+
 TEST_F(Summary, ARestoreIsNamedAndIsNoLossOfQuorum) {
     begin(3);
     ClusterRecord record;
