@@ -103,10 +103,12 @@ std::vector<EtcdBinary> bundled_etcds() {
 Result<EtcdBinary> find_etcd(const std::string& named) {
     std::error_code error;
     fs::path path;
-    if (const Version line = parse_version(named); minor_text(line) == named) {
+    // A word such as "latest" or "3.6.4" is meant as a release, too.
+    const bool is_word = !named.empty() && named.find('/') == named.npos && !present(named);
+    if (is_word || minor_text(parse_version(named)) == named) {
         std::string others;
         for (const EtcdBinary& etcd : bundled_etcds()) {
-            if (minor_of(etcd.version) == line) return etcd;
+            if (minor_text(etcd.version) == named || to_text(etcd.version) == named) return etcd;
             others += ", " + minor_text(etcd.version);
         }
         return refused("did not come with this Quorate; specify the path of its binary" +

@@ -319,10 +319,16 @@ Result<void> check_new_cluster_beside(const std::string& place, const std::strin
         if (own && one.origin.lineage == own) return {};
     const auto others = clusters_with_data(backup::stored_backups(*listed));
     if (others.empty()) return {};
-    return refused("already has the backup of " +
-                       backup::describe_candidates(**store, *listed, others, {}) +
-                       ", and this cluster would begin empty; " + next_step,
-                   place);
+    const bool is_encrypted = std::ranges::any_of(
+        others, [&](std::size_t one) { return listed->snapshots[one].encrypted; });
+    return refused(
+        "already has the backup of " + backup::describe_candidates(**store, *listed, others, {}) +
+            ", and this cluster would begin empty; " + next_step +
+            (is_encrypted ? ". The backup is encrypted, so a restore also needs the file "
+                            "of its private key: --identity, or in the chart "
+                            "quorate.beginFrom.identity"
+                          : ""),
+        place);
 }
 
 Result<Fetched> fetch_source(const RestoreSource& source, const fs::path& to, const Warn& warn,

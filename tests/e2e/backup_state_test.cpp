@@ -103,12 +103,21 @@ TEST_F(BackupOfCluster, StaysEncryptedAfterItWasOffAndTheSetupWasLost) {
     EXPECT_EQ(backup()["encrypted"], true);
 }
 
+TEST_F(BackupOfCluster, GivesItsKeyToASnapshotByHand) {
+    enable({store, "--encrypt-to", public_key()});
+    const Ran ran = cluster.command({"snapshot", "create", store, "--output", "json"});
+    ASSERT_EQ(ran.status, 0) << ran.err;
+    const std::string name = nlohmann::json::parse(ran.out)["name"];
+    const Ran got = cluster.command({"snapshot", "get", store, name, "--to", dir / "plain.db"});
+    EXPECT_TRUE(has(got.err, "is encrypted")) << got.err;
+}
+
 TEST_F(BackupOfCluster, AKeyWithAMistypedLetterIsRefused) {
     std::string key = public_key();
     key[10] = key[10] == 'q' ? 'p' : 'q';
     const Ran ran = cluster.command({"backup", "enable", store, "--encrypt-to", key});
     EXPECT_EQ(ran.status, 2);
-    EXPECT_TRUE(has(ran.err, "age does not accept")) << ran.err;
+    EXPECT_TRUE(has(ran.err, "--encrypt-to: age does not accept")) << ran.err;
     EXPECT_EQ(backup()["state"], "none");
 }
 

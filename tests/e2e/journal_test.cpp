@@ -62,7 +62,12 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
         return now != 0 && now != before;
     });
     cluster().await_steady(3);
-    const std::string explained = cluster().command({"explain"}).out;
+    const std::string brief = cluster().command({"explain", "--since", "1h"}).out;
+    EXPECT_NE(brief.find("start etcd on replica 1"), std::string::npos) << brief;
+    EXPECT_EQ(brief.find("(P01 "), std::string::npos) << brief;
+    EXPECT_EQ(cluster().command({"explain", "--since", "1us"}).out.find("signal 9"),
+              std::string::npos);
+    const std::string explained = cluster().command({"explain", "--verbose"}).out;
     EXPECT_NE(explained.find("signal 9"), std::string::npos) << explained;
     EXPECT_EQ(explained.find("(V03 "), std::string::npos) << "a small step:\n" << explained;
     const fs::path page = cluster().layout().root() / "incident.html";

@@ -4,6 +4,7 @@
 #include <csignal>
 
 #include "tests/e2e/support/lifecycle.hpp"
+#include "tests/support/terminal.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -31,13 +32,7 @@ TEST_F(LiveView, TheClusterStartsAlthoughItsOutputIsNotRead) {
     form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = into_closed_pipe});
 }
 
-// script(1) gives its command a terminal, and writes the terminal's output to the log of this test.
-Cluster::Words on_a_terminal(const Cluster::Words& up) {
-    std::string command = "TERM=xterm exec";
-    for (const std::string& word : up)
-        command += " '" + word + "'";
-    return {"script", "--quiet", "--flush", "--return", "--command", command, "/dev/null"};
-}
+using test::on_a_terminal;
 
 TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
     form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = on_a_terminal});

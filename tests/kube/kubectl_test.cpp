@@ -106,7 +106,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
         return has(cluster().kubectl({"exec", "q-1", "--", "quorate", "status"}).out,
                    "3 of 3 serve");
     });
-    EXPECT_TRUE(has(cluster().must_kubectl({"exec", "q-1", "--", "quorate", "explain"}),
+    EXPECT_TRUE(has(cluster().must_kubectl({"exec", "q-1", "--", "quorate", "explain", "-v"}),
                     "replica 1 event"));
 }
 

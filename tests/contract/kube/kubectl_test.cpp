@@ -3,10 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <fstream>
 
 #include "adapters/kube/pki.hpp"
 #include "tests/contract/kube/api_server.hpp"
+#include "tests/support/terminal.hpp"
+#include "tests/support/text_of.hpp"
 
 namespace quorate::kube {
 namespace {
@@ -210,6 +213,27 @@ TEST_F(KubectlQuorate, DamagedSettingsOfTheBackupDoNotMeanThatThereIsNone) {
     must_kubectl({"create", "configmap", "one-config", "--from-literal=backup.json={"});
     EXPECT_THAT(quorate({"snapshot", "list"}).err,
                 HasSubstr("backup.json of configmap one-config: is damaged"));
+}
+
+TEST_F(KubectlQuorate, TheLiveViewFollowsTheStatefulSetUntilItIsInterrupted) {
+    make_statefulset("one");
+    quorate::test::Process watch(
+        quorate::test::on_a_terminal({"env", "HOME=" + dir.path().string(), dir / "kubectl-quorate",
+                                      "status", "--watch", "--kubectl",
+                                      ApiServer::program().parent_path() / "kubectl", "--namespace",
+                                      space, "--kubeconfig", dir / "admin"}),
+        dir / "screen");
+    const auto shows = [&](const char* text) {
+        return quorate::test::eventually(
+            [&] { return quorate::test::text_of(dir / "screen").find(text) != std::string::npos; });
+    };
+    ASSERT_TRUE(shows("one-2"));
+    must_kubectl({"scale", "statefulset", "one", "--replicas", "0"});
+    ASSERT_TRUE(shows("paused"));
+    for (const pid_t pid : quorate::test::processes_about(dir / "kubectl-quorate"))
+        if (pid != watch.pid()) ::kill(pid, SIGINT);
+    EXPECT_EQ(watch.await_exit(), 0);
+    EXPECT_TRUE(shows("\x1b[?1049l")) << "the first screen is back";
 }
 
 TEST_F(KubectlQuorate, WaitEndsAfterItsTimeout) {

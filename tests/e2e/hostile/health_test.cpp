@@ -181,7 +181,7 @@ TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
         return cluster.member(0)["denies_agent"] == true &&
                cluster.member(1)["denies_agent"] == true &&
                (cluster.member(0)["ready"] == true ||
-                cluster.command({"explain"}).out.find("C19") != std::string::npos);
+                cluster.command({"explain", "-v"}).out.find("C19") != std::string::npos);
     });
     EXPECT_EQ(cluster.status()["quorum_lost"], false);
     EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--token"), std::string::npos);

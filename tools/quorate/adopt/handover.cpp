@@ -117,9 +117,11 @@ class MemberHandover {
         if (!binary) return tl::unexpected(binary.error());
         const Version written = parse_version(data.cluster_version);
         if (!binary_is_older(binary->version, written)) return {};
-        return refused("is etcd " + to_text(binary->version) + ", and the cluster runs " +
-                           minor_text(written) + " now; install that release there first",
-                       binary->path);
+        return refused(
+            "is etcd " + to_text(binary->version) + ", and the cluster runs " +
+                minor_text(written) +
+                " now; install that release there first, for example the etcd that Quorate runs",
+            binary->path);
     }
 
     void begin(Manager goal) {

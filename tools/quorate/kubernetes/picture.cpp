@@ -138,10 +138,13 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
 
 std::string render_findings(const Picture& picture, const std::string& growth) {
     const agent::ClusterStatus& status = picture.status;
-    std::string text = render_operation(status);
-    text += render_space(status) + growth;
-    text += render_backup(status);
-    text += render_unresolved(status.members);
+    return render_operation(status) + render_space(status) + growth + render_backup(status) +
+           render_problems(picture);
+}
+
+std::string render_problems(const Picture& picture) {
+    const agent::ClusterStatus& status = picture.status;
+    std::string text = render_unresolved(status.members);
     text += render_troubles(status);
     for (const auto& [pod, silent_because] : picture.pods)
         if (!silent_because.empty())
@@ -149,7 +152,7 @@ std::string render_findings(const Picture& picture, const std::string& growth) {
     // Kubernetes knows better why an agent does not answer.
     std::vector<Finding> problems = status.problems;
     std::erase_if(problems, [](const Finding& one) { return one.topic == Topic::agent; });
-    return text + render_problems(problems, status.prompt, Colour::none);
+    return text + cli::render_problems(problems, status.prompt, Colour::none);
 }
 
 }  // namespace quorate::cli::kubectl

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdlib>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/loop.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -44,15 +46,53 @@ void keep_newest(std::vector<LiveEvent>& events) {
 
 }  // namespace
 
+LiveScreen::LiveScreen(std::string title) : title_(std::move(title)) { put(other_screen); }
+
+LiveScreen::~LiveScreen() {
+    put(first_screen);
+    for (const std::string& line : event_lines_)
+        put(Printable().next(line) + "\n");
+}
+
+void LiveScreen::draw(const std::string& status, std::vector<LiveEvent> events) {
+    event_lines_ = render_events(std::move(events));
+    const TerminalSize size = terminal_at(STDOUT_FILENO).value_or(TerminalSize{});
+    std::string text = cursor_home;
+    // Clears first, because after a full line the cursor is still on its last character.
+    for (const std::string& line : render_frame(title_, status, event_lines_, size))
+        text += clear_to_line_end + line + "\n";
+    put(text + clear_below);
+}
+
+void show_polled_status(const std::string& title, const std::function<PolledStatus()>& poll) {
+    Loop loop;
+    Signals signals(loop, {SIGINT, SIGTERM, SIGHUP});
+    bool is_ended = false;
+    signals.listen([&](int) { is_ended = true; });
+    LiveScreen screen(title + "  (Ctrl-C ends only this view)");
+    std::vector<LiveEvent> events;
+    for (PolledStatus shown; !is_ended; loop.run_one(seconds(1))) {
+        PolledStatus now = poll();
+        // Ctrl-C may have ended the programs that were asking, which says nothing of the cluster.
+        loop.run_for(milliseconds(10));
+        if (is_ended) return;
+        for (const std::string& headline : now.headlines)
+            if (std::ranges::count(shown.headlines, headline) == 0)
+                events.push_back({clock::wall(), headline});
+        keep_newest(events);
+        shown = std::move(now);
+        screen.draw(shown.text, events);
+    }
+}
+
 Live::Live(machine::Layout layout, std::string hint, std::function<ClusterStatus()> read_status)
     : layout_(std::move(layout)),
-      hint_(std::move(hint)),
       read_status_(std::move(read_status)),
       events_since_(clock::wall()) {
-    terminal_ = terminal_at(STDOUT_FILENO).has_value();
+    if (terminal_at(STDOUT_FILENO))
+        screen_.emplace("quorate " + layout_.root().string() + "  (" + hint + ")");
     const char* plain = std::getenv("NO_COLOR");  // no-color.org: set and not empty
-    colour_ = terminal_ && (plain == nullptr || *plain == '\0');
-    if (terminal_) put(other_screen);
+    colour_ = screen_ && (plain == nullptr || *plain == '\0');
     drawer_ = std::thread([this] { draw_until_ended(); });
 }
 
@@ -67,15 +107,12 @@ Live::~Live() {
         one->client->stop_following();
         one->thread.join();
     }
-    if (!terminal_) return;
-    put(first_screen);
-    for (const std::string& line : event_lines())
-        put(Printable().next(line) + "\n");
+    if (screen_) draw("");  // with the events since the last frame
 }
 
 void Live::print_line(const std::string& line) {
     const std::lock_guard lock(mutex_);
-    if (!terminal_) return put(render_time(clock::wall()) + " " + line + "\n");
+    if (!screen_) return put(render_time(clock::wall()) + " " + line + "\n");
     own_events_.push_back({clock::wall(), line});
     keep_newest(own_events_);
 }
@@ -87,7 +124,7 @@ void Live::follow(Follow& self, Ordinal replica) {
         if (decision.reason.empty()) return;
         has_news_ = true;
         const std::lock_guard lock(mutex_);
-        if (!terminal_) put(render_line(decision, replica) + "\n");
+        if (!screen_) put(render_line(decision, replica) + "\n");
     });
     self.over = true;
 }
@@ -121,20 +158,10 @@ void Live::read_journals() {
     next_reading_ = began + (clock::since_boot() - began) * reading_pause_factor;
 }
 
-std::vector<std::string> Live::event_lines() const {
+void Live::draw(const std::string& status) {
     std::vector<LiveEvent> all = own_events_;
     all.insert(all.end(), journal_events_.begin(), journal_events_.end());
-    return render_events(std::move(all));
-}
-
-void Live::draw(const std::string& status) const {
-    const std::string title = "quorate " + layout_.root().string() + "  (" + hint_ + ")";
-    const TerminalSize size = terminal_at(STDOUT_FILENO).value_or(TerminalSize{});
-    std::string text = cursor_home;
-    // Clears first, because after a full line the cursor is still on its last character.
-    for (const std::string& line : render_frame(title, status, event_lines(), size))
-        text += clear_to_line_end + line + "\n";
-    put(text + clear_below);
+    screen_->draw(status, std::move(all));
 }
 
 void Live::draw_until_ended() {
@@ -143,7 +170,7 @@ void Live::draw_until_ended() {
         lock.unlock();
         follow_those_that_are_there();
         std::string status;
-        if (terminal_) {
+        if (screen_) {
             status = is_stopping_
                          ? "stopping the replicas; Ctrl-C again kills them\n"
                          : render_status(read_status_(), colour_ ? Colour::ansi : Colour::none, {},
@@ -151,7 +178,7 @@ void Live::draw_until_ended() {
             read_journals();
         }
         lock.lock();
-        if (terminal_ && !ending_) draw(status);
+        if (screen_ && !ending_) draw(status);
         ending_changed_.wait_for(lock, frame_period, [this] { return ending_; });
     }
 }

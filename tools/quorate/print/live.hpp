@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -19,6 +20,29 @@
 #include "tools/quorate/print/status_text.hpp"
 
 namespace quorate::cli {
+
+// The terminal's second screen, as long as this object exists. stdout must be a terminal.
+class LiveScreen {
+  public:
+    explicit LiveScreen(std::string title);
+    LiveScreen(const LiveScreen&) = delete;
+    LiveScreen& operator=(const LiveScreen&) = delete;
+    ~LiveScreen();  // prints the last events again, on the first screen
+
+    void draw(const std::string& status, std::vector<LiveEvent> events);
+
+  private:
+    std::string title_;
+    std::vector<std::string> event_lines_;
+};
+
+// The live view of a cluster whose journals are not on this machine, until Ctrl-C. Its events are
+// the headlines of `poll`, each when it appears.
+struct PolledStatus {
+    std::string text;
+    std::vector<std::string> headlines;
+};
+void show_polled_status(const std::string& title, const std::function<PolledStatus()>& poll);
 
 class Live {
   public:
@@ -45,13 +69,11 @@ class Live {
     void follow_those_that_are_there();
     void follow(Follow& self, Ordinal replica);
     void read_journals();
-    std::vector<std::string> event_lines() const;
-    void draw(const std::string& status) const;
+    void draw(const std::string& status);
 
     machine::Layout layout_;
-    std::string hint_;
     std::function<agent::ClusterStatus()> read_status_;
-    bool terminal_ = false;
+    std::optional<LiveScreen> screen_;  // nullopt: stdout is no terminal
     bool colour_ = false;
     std::mutex mutex_;
     std::condition_variable ending_changed_;

@@ -17,6 +17,7 @@
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
+#include "tools/quorate/print/live.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
 #include "tools/quorate/remote/logs.hpp"
@@ -31,6 +32,21 @@ kubectl::Picture whole_picture(const kubectl::Cluster& cluster) {
     add_causes(cluster, seen);
     add_pod_rollout(cluster, seen);
     return seen;
+}
+
+PolledStatus poll_status(kubectl::Cluster& cluster) {
+    if (const auto read = cluster.refresh(); !read)
+        return {text_of(read.error()) + "\n", {"the StatefulSet cannot be read"}};
+    const kubectl::Picture seen = whole_picture(cluster);
+    const std::string summary = render_summary(seen.status, Colour::none);
+    // The age of the backup, which follows the semicolon, is no event.
+    PolledStatus polled{summary +
+                            render_replicas(seen, kubectl::Width::normal, std::time(nullptr)) +
+                            render_operation(seen.status) + render_problems(seen),
+                        {summary.substr(0, summary.find_first_of(";\n"))}};
+    for (const Finding& one : seen.status.problems)
+        polled.headlines.push_back((one.replica ? named({*one.replica}) + ": " : "") + one.what);
+    return polled;
 }
 
 std::vector<std::string> texts_in(const nlohmann::json& list) {
@@ -119,6 +135,11 @@ Result<ClusterStatus> KubectlRemote::status() {
 }
 
 Exit KubectlRemote::print_status(const OutputFormat& format) {
+    if (format.is_live) {
+        show_polled_status(cluster_.space() + "/" + cluster_.name(),
+                           [this] { return poll_status(cluster_); });
+        return Exit::ok;
+    }
     const kubectl::Picture seen = whole_picture(cluster_);
     if (!printed(format, json_of(seen))) {
         const bool is_wide = format.name == "wide" || format.is_verbose;
@@ -196,6 +217,8 @@ void KubectlLocator::add_format(const Verb& verb, OutputFormat& format, Formats 
     verb.add_option("-o,--output", format.name, "json, yaml or wide")
         .one_of({"json", "wide", "yaml"});
     verb.add_flag("-v,--verbose", format.is_verbose, "also show ids, sizes and nodes, as -o wide");
+    verb.add_flag("-w,--watch", format.is_live, "show the live view until Ctrl-C")
+        .excludes({"--output", "--verbose"});
 }
 
 FoundRemote KubectlLocator::find() const {
@@ -204,13 +227,16 @@ FoundRemote KubectlLocator::find() const {
     return {std::make_unique<KubectlRemote>(std::move(*found))};
 }
 
-tl::expected<std::string, Exit> KubectlLocator::own_store() const {
+tl::expected<agent::BackupSettings, Exit> KubectlLocator::backup_in(
+    const std::string& store) const {
     const auto cluster = kubectl::Cluster::find(arguments_);
     if (!cluster) return tl::unexpected(cluster.error());
     const auto backup = backup_settings_of(*cluster);
+    if (!store.empty() && !(backup && backup->store == store))
+        return agent::BackupSettings{.store = store};
     if (!backup) return tl::unexpected(kubectl::print_failure(backup.error()));
     use_key_of_backup(*cluster, backup->store);
-    if (!backup->store.empty()) return backup->store;
+    if (!backup->store.empty()) return *backup;
     return tl::unexpected(fail(Exit::usage, "STORE: is missing, and " + cluster->name() +
                                                 " has no quorate.backup.store; name one"));
 }

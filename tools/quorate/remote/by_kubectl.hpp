@@ -45,7 +45,7 @@ class KubectlLocator final : public Locator {
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override;
     void set_call_timeout(const char* duration) override { arguments_.request_timeout = duration; }
     FoundRemote find() const override;
-    tl::expected<std::string, Exit> own_store() const override;
+    tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const override;
     std::optional<Exit> run_at_store(std::vector<std::string> words) const override;
 
   private:

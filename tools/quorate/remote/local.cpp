@@ -44,8 +44,6 @@ Exit print_own_status(const machine::Layout& layout) {
 }
 
 Exit show_live_view(LocalRemote& remote) {
-    if (!terminal_at(STDOUT_FILENO))
-        return fail(Exit::usage, "--watch: needs a terminal; in a script, use quorate wait");
     Loop loop;
     Signals signals(loop, {SIGINT, SIGTERM, SIGHUP});
     signals.listen([&](int) { loop.stop(); });
@@ -135,10 +133,12 @@ class DirectoryLocator final : public Locator {
         if (auto home = must_be_home(home_at(dir_)); !home) return fail(Exit::usage, home.error());
         return {local_remote(dir_)};
     }
-    tl::expected<std::string, Exit> own_store() const override {
+    tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const override {
         const auto settings = agent::read_backup_settings(backup_settings_file(home_at(dir_)));
+        if (!store.empty() && !(settings && *settings && (*settings)->store == store))
+            return agent::BackupSettings{.store = store};
         if (!settings) return tl::unexpected(fail(Exit::usage, settings.error()));
-        if (*settings && !(*settings)->store.empty()) return (*settings)->store;
+        if (*settings && !(*settings)->store.empty()) return **settings;
         return tl::unexpected(fail(Exit::usage, "STORE: is missing, and no cluster in " + dir_ +
                                                     " has had a backup; name one"));
     }

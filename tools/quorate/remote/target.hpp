@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/config/backup_settings.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -52,8 +53,12 @@ class Locator {
     virtual void set_call_timeout(const char* /*duration*/) {}
 
     virtual FoundRemote find() const = 0;
-    // For a verb that was given no store: that of the cluster's backup. Otherwise prints why not.
-    virtual tl::expected<std::string, Exit> own_store() const = 0;
+    // The settings of the cluster's backup, if `store` is its store or empty; otherwise only that
+    // store. If neither names a store, prints that.
+    virtual tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const = 0;
+    tl::expected<std::string, Exit> own_store() const {
+        return backup_in("").map([](const auto& backup) { return backup.store; });
+    }
     // Runs `quorate snapshot WORDS` where the store is, and returns its exit code. nullopt: this
     // process can use the store now. `words`: the verb, the store, and what follows.
     virtual std::optional<Exit> run_at_store(std::vector<std::string> words) const = 0;

@@ -283,9 +283,9 @@ std::string render(const PartialRestorePreview& preview, const std::string& appl
                        render_key_steps(keys);
     if (!preview.other.value.empty())
         text += "These keys are from another cluster, " + preview.other.value + ".\n";
-    if (count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite)
-        text += "To replace the keys that are kept, plan again with --overwrite.\n";
-    if (writes == 0) return text + "There is nothing to restore.\n";
+    const bool keeps_some = count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite;
+    if (keeps_some) text += "To replace the keys that are kept, plan again with --overwrite.\n";
+    if (writes == 0) return keeps_some ? text : text + "There is nothing to restore.\n";
     if (preview.opaque_values > 0)
         text += "Encrypted at rest: " + render_keys(preview.opaque_values) +
                 ". The API server needs the encryption key of that time, and Quorate cannot see "

@@ -110,7 +110,7 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
     if (const auto* no = reply ? std::get_if<Refused>(&reply->outcome) : nullptr;
         no != nullptr && no->refusal == Refusal::not_possible)
         return fail(Exit::usage, "server " + name +
-                                     " is the last one, and has the only copy of the "
+                                     " is the last one, and has the only live copy of the "
                                      "data; to end the cluster, run " +
                                      target.command("server uninstall", " --end-cluster"));
     const auto after = reply ? servers::state_after(*reply) : tl::unexpected(reply.error());

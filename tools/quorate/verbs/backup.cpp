@@ -1,5 +1,8 @@
 // quorate backup: turns the cluster's backup on, changes it and turns it off. The agents notice
 // the new settings within a second, and no member stops.
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <iostream>
 
@@ -86,17 +89,45 @@ bool await_first_backup(const machine::Layout& layout, const std::string& store)
     });
 }
 
+// The setting backup_encrypt_to is the option --encrypt-to here.
+Failure naming_the_option(Failure failure) {
+    for (const std::string name : {"schedule", "keep", "drill", "encrypt_to"})
+        if (failure.where == "backup_" + name) {
+            failure.where = "--" + name;
+            std::ranges::replace(failure.where, '_', '-');
+        }
+    return failure;
+}
+
+std::string without_file_scheme(const std::string& store) {
+    return store.starts_with("file://") ? store.substr(7) : store;
+}
+
+// Under sudo this command has become the user of the service, which a person does not expect.
+std::string advice_on_folder(const machine::Layout& layout, const std::string& store,
+                             const Failure& failure) {
+    const std::string folder = without_file_scheme(store);
+    const passwd* user = ::getpwuid(::geteuid());
+    if (!is_installed(layout) || !folder.starts_with('/') || !failure.where.starts_with(folder) ||
+        user == nullptr || ::eaccess(folder.c_str(), W_OK) == 0)
+        return {};
+    return ". The user of the service must be able to write there: sudo install -d -o " +
+           as_word(user->pw_name) + " " + as_word(folder);
+}
+
 Exit change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto fine = check_backup_home(layout, change); !fine)
         return fail(Exit::usage, fine.error());
     const auto plan = plan_backup(layout, change, warn);
-    if (!plan) return fail(Exit::usage, plan.error());
+    if (!plan)
+        return fail(Exit::usage, text_of(naming_the_option(plan.error())) +
+                                     advice_on_folder(layout, change.store, plan.error()));
     if (plan->is_other_store && !arguments.begins_empty)
         if (auto fine = check_not_empty_beside(layout, *plan); !fine)
             return fail(Exit::usage, fine.error());
     const std::string& store = plan->settings.store;
-    const std::string folder = store.starts_with("file://") ? store.substr(7) : store;
+    const std::string folder = without_file_scheme(store);
     if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
         return fail(Exit::usage, open.error());
     const auto saved = machine_remote(layout)->change_shared_files(

@@ -5,6 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "adapters/clock/clock.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/cli/wrap.hpp"
+#include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
@@ -19,15 +23,29 @@ struct ExplainArguments : TargetArguments {
 
     std::string journal;
     DecisionQuery query;
+    std::string period;  // as --since has it
+    std::optional<Instant> since;
 };
 
-// Prints the last ones, oldest first. The main ones come after a summary of their time, for which
-// `read` adds the journals. False: they were printed for a program.
+// A line for each fault, request and action. False: there is none.
+bool print_events(const incident::Incident& incident, const ReplicaDecisions& decisions) {
+    std::vector<LiveEvent> events = events_of(incident);
+    // The steps of a migration are in no agent's journal.
+    for (const auto& [replica, decision] : decisions)
+        if (decision.seq == EventSeq{}) events.push_back({decision.at, decision.reason});
+    for (const std::string& line : render_events(events))
+        std::cout << wrapped("", line, line.find(' ') + 1, output_columns());
+    return !events.empty();
+}
+
+// Prints the last ones, oldest first. The main ones come as a summary and the events of their time,
+// for which `read` adds the journals. False: they were printed for a program.
 bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
                      const std::function<void(Accounts&)>& read) {
     const DecisionQuery& query = arguments.query;
     std::ranges::stable_sort(all, {}, [](const ReplicaDecision& one) { return one.decision.at; });
-    const bool has_earlier = all.size() >= query.count();
+    std::erase_if(all, [&](const auto& one) { return one.decision.at < arguments.since; });
+    const bool has_earlier = all.size() >= query.count() && !arguments.since;
     if (all.size() > query.count())
         all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(query.count()));
     nlohmann::json json = nlohmann::json::array();
@@ -35,16 +53,26 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
         json.push_back(as_json(decision, replica));
     if (printed(arguments.format, json)) return false;
     const bool are_main = !query.last && !query.event;
+    bool is_brief = false;
     if (are_main && !all.empty()) {
-        Accounts accounts{all.front().decision.at};
+        Accounts accounts{arguments.since.value_or(all.front().decision.at)};
         read(accounts);
-        std::cout << render_summary(accounts.incident(), output_columns()) << "\n";
+        const incident::Incident incident = accounts.incident();
+        std::cout << render_summary(incident, output_columns()) << "\n";
+        // The decisions also cover a journal that could not be read as a whole.
+        is_brief =
+            !arguments.format.is_verbose && accounts.notes.empty() && print_events(incident, all);
     }
-    for (const auto& [replica, decision] : all)
-        std::cout << render_whole(decision, replica, output_columns());
+    if (!is_brief)
+        for (const auto& [replica, decision] : all)
+            std::cout << render_whole(decision, replica, output_columns());
+    if (all.empty() && arguments.since)
+        std::cout << "no such decisions in the last " << arguments.period << "\n";
     if (are_main)
-        std::cout << "\nThese are only the main decisions; add --last 100 for the details.\n"
-                  << (has_earlier ? "For what happened before them, use report.\n" : "");
+        std::cout << (is_brief ? "\nTimes are UTC. For the reasons and the rules, add --verbose.\n"
+                               : "\nThese are only the last main decisions; add --last 100 for the "
+                                 "details.\n")
+                  << (has_earlier ? "For what happened earlier, add --since, such as 2h.\n" : "");
     std::cout << std::flush;
     return true;
 }
@@ -59,7 +87,12 @@ Exit explain_journal(const ExplainArguments& arguments) {
     return Exit::ok;
 }
 
-Exit explain(const ExplainArguments& arguments) {
+Exit explain(ExplainArguments arguments) {
+    if (!arguments.period.empty()) {
+        const auto span = duration_of("--since", arguments.period);
+        if (!span) return Exit::usage;
+        arguments.since = clock::wall() - *span;
+    }
     if (!arguments.journal.empty()) return explain_journal(arguments);
     const auto target = find_remote(arguments, Needs::files);
     if (!target) return target.error();
@@ -92,9 +125,13 @@ Verb add_explain_verb(const Verb& program, const std::shared_ptr<ExplainArgument
     const Verb verb =
         program.add_verb("explain", "shows what agents saw, decided and did, and why");
     verb.add_option("--last", arguments->query.last,
-                    "show this many decisions of all kinds, instead of the last 40 main ones")
+                    "show this many decisions of all kinds, with their reasons and rules")
         .in_range(1, 100'000);
     verb.add_option("--event", arguments->query.event, "show only this event").excludes({"--last"});
+    verb.add_option("--since", arguments->period, "only events newer than this, such as 2h")
+        .excludes({"--event"});
+    verb.add_flag("-v,--verbose", arguments->format.is_verbose,
+                  "show the last 40 main decisions, with their reasons and rules");
     arguments->locator->add_options(verb);
     arguments->add_replica(verb, "show only this replica");
     verb.runs([arguments] { return explain(*arguments); });

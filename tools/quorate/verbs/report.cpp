@@ -137,7 +137,8 @@ Exit write_incident(const ReportArguments& arguments,
         return fail(Exit::failed, written.error());
     std::cout << render_summary(found, output_columns()) << "\nwrote " << arguments.file
               << "; open it in a browser" << std::endl;
-    if (const char* user = std::getenv("SUDO_USER"); user != nullptr && ::geteuid() == 0)
+    if (const char* user = std::getenv("SUDO_USER");
+        user != nullptr && std::string_view(user) != "root" && ::geteuid() == 0)
         std::cout << "only root may read it; to change that: sudo chown " << as_word(user) << " "
                   << as_word(arguments.file) << std::endl;
     return Exit::ok;

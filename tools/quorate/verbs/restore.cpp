@@ -151,10 +151,19 @@ class RestoreCommand {
             plan.without_quorum = true;
         else  // the cluster may serve, so the plan alone would not explain the missing comparison
             warn(text_of(member.error()));
+        if (!member) warn_if_no_agent_answers();
         const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
         if (agreed) bind_plan(plan, record_);
         if (const Exit shown = keep_and_print(*preview); shown != Exit::ok) return shown;
         return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
+    }
+
+    void warn_if_no_agent_answers() {
+        const auto status = target_.status();
+        const auto answers = [](const MemberReport& one) { return one.agent.has_value(); };
+        if (status && std::ranges::none_of(status->members, answers))
+            warn("no agent answers, so this plan cannot be applied yet; first see " +
+                 target_.command("status"));
     }
 
     Exit plan_keys(const Source& source, const ServingMember& member) {

@@ -47,7 +47,7 @@ void add_new_snapshot(const Verb& verb, CreateArguments& arguments) {
                     "retention rules to apply after the snapshot, as for prune");
     verb.add_option("--encrypt-to", arguments.public_keys,
                     "public key (age or SSH) to encrypt with; repeatable; needs the age program; "
-                    "none: plain beside encrypted snapshots")
+                    "none: plain beside encrypted snapshots; default: as the backup to this store")
         .one_value_each_time();
     add_output(verb, arguments.output);
 }
@@ -99,9 +99,10 @@ Exit create_snapshot(const CreateArguments& arguments, const std::filesystem::pa
 }
 
 Exit create_from_cluster(CreateArguments arguments) {
-    const auto store = arguments.store.empty() ? arguments.locator->own_store() : arguments.store;
-    if (!store) return store.error();
-    arguments.store = *store;
+    const auto backup = arguments.locator->backup_in(arguments.store);
+    if (!backup) return backup.error();
+    arguments.store = backup->store;
+    if (arguments.public_keys.empty()) arguments.public_keys = backup->encrypt_to;
     std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
     if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
     for (const std::string& key : arguments.public_keys)

@@ -1,4 +1,7 @@
 // quorate status: one line for each replica, and the state of the cluster.
+#include <unistd.h>
+
+#include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
@@ -9,6 +12,9 @@ void add_status(const Verb& program, NewLocator new_locator) {
     arguments->locator->add_options(verb);
     arguments->add_format(verb, Formats::of_status);
     verb.runs([arguments] {
+        if (arguments->format.is_live && !terminal_at(STDOUT_FILENO))
+            return fail(Exit::usage,
+                        "--watch: needs a terminal; in a script, use the command wait");
         const auto target = find_remote(*arguments, Needs::agents);
         return target ? target->print_status(arguments->format) : target.error();
     });
