@@ -47,11 +47,6 @@ Result<std::unique_ptr<Source>> open_etcd(const MigrationSource& source, const f
     auto member =
         backup::member_at(source.place, {source.keys, source.user, source.password_file}, scratch);
     if (!member) return tl::unexpected(member.error());
-    // Its agents would disarm the alarm that keeps it closed.
-    const std::string& name = member->origin.member;
-    if (name.starts_with("quorate-") && std::isdigit(static_cast<unsigned char>(name.back())) != 0)
-        return refused("is already a Quorate cluster; copy its data with quorate up --from",
-                       source.place);
     return etcd_source(member->client, "etcd at " + source.place,
                        EtcdInUse{*member->port, scratch});
 }

@@ -57,6 +57,8 @@ class Source {
     // Takes writes again. Does nothing when it is not closed.
     virtual Result<void> reopen() = 0;
     virtual Result<bool> is_closed() = 0;
+    // Whether it is the running etcd with this id. Unavailable: that is not known.
+    virtual Result<bool> is_cluster(ClusterId) { return false; }
 
     // What it holds now that no copy has. Ask again after close(), which does not stop such writes.
     virtual Result<std::vector<Loss>> losses() { return {}; }

@@ -143,8 +143,11 @@ TEST_F(MigrationSources, AKilledEtcdMovesInAndStartsAgainOnlyAfterAbort) {
 
 TEST_F(MigrationSources, AClusterOfQuorateStaysClosedUntilAbort) {
     Cluster source(single());
-    source.put("/a", "x");
     const std::string address = source.status()["members"][0]["client_url"];
+    const Ran circle =
+        source.command({"migrate", "plan", address, "--cert-dir", source.layout().pki()});
+    EXPECT_NE(circle.err.find("is the new cluster itself"), std::string::npos) << circle.err;
+    source.put("/a", "x");
     const Cluster cluster(single());
     const Ran planned = cluster.command(
         {"migrate", "plan", address, "--cert-dir", source.layout().pki(), "--output", "json"});

@@ -239,6 +239,17 @@ std::string token_of(const migration::MigrationSource& source, const ClusterStat
     return hex_of(hash.finish()).substr(0, 12);
 }
 
+// Both stores often run on one machine, and differ only in a port.
+Result<std::unique_ptr<migration::Source>> open_other_store(const migration::MigrationSource& named,
+                                                            const std::filesystem::path& scratch,
+                                                            const machine::Layout& layout,
+                                                            const ServingMember& own) {
+    auto source = QUORATE_TRY(open_source(named, scratch, kept_etcd(layout)));
+    if (QUORATE_TRY(source->is_cluster(own.origin.etcd_cluster)))
+        return refused("is the new cluster itself; give the address of the old store", named.place);
+    return source;
+}
+
 Exit plan_migration(const PlanArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
@@ -269,7 +280,7 @@ Exit plan_migration(const PlanArguments& arguments) {
     state.source = with_absolute_paths(arguments.source);
     state.token = token_of(state.source, status);
     const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_source(state.source, scratch.path(), kept_etcd(layout));
+    auto source = open_other_store(state.source, scratch.path(), layout, *member);
     if (!source) return fail(Exit::usage, source.error());
     if (auto open = must_take_writes(**source, state.source); !open)
         return fail(open.error().kind == FailureKind::refused ? Exit::refused : Exit::usage,
