@@ -177,9 +177,10 @@ BackupOutcome ContinuousBackup::read_member() {
     if (is_other_cluster(tail_->snapshot().origin, origin)) return BackupOutcome::other_cluster;
     const Span during = stop_requested_ != 0 ? last_read : one_read;
     const Instant began = clock::since_boot();
-    auto answer = client.changes(tail_->reached(), during);
+    auto answer = client.changes_after(tail_->reached(), during);
     const Instant read_until = clock::wall();
-    const bool ended_early = clock::since_boot() + milliseconds(100) < began + during;
+    const Span took = clock::since_boot() - began;
+    const bool ended_on_time = took + milliseconds(100) >= during && took < during + seconds(1);
 
     // Revisions alone prove nothing: a restored cluster may be at any.
     const MemberStatus status = client.status(member_deadline);
@@ -190,16 +191,19 @@ BackupOutcome ContinuousBackup::read_member() {
             "etcd's authentication refuses the backup; give the role root to the user that is "
             "named "
             "after the backup's certificate (docs/machine/clients.md#authentication)");
-    auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
+    auto* next = std::get_if<etcd::NextChanges>(&answer);
     if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
         return BackupOutcome::compacted;
-    if (changes == nullptr) return fail_with("did not return the latest changes");
+    if (next == nullptr) return fail_with("did not return the latest changes");
     if (status.answers && status.revision < tail_->reached()) {
         fail_with("is at an older revision than the backup");
         return BackupOutcome::member_behind;
     }
-    if (!tail_->take(client, std::move(*changes), read_until)) return BackupOutcome::rolled_back;
-    return confirm(status, ended_early && tail_->reached() < status.revision);
+    if (!tail_->take(client, std::move(next->changes), read_until))
+        return BackupOutcome::rolled_back;
+    // A busy member is always a little ahead after a read that has kept up with it.
+    const Revision due = ended_on_time ? next->newest : std::max(next->newest, status.revision);
+    return confirm(status, tail_->reached() < due);
 }
 
 // Whether the chain holds all that the cluster held at the end of the last read.

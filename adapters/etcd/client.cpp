@@ -5,6 +5,7 @@
 
 #include "adapters/base/transfer.hpp"
 #include "adapters/etcd/auth_status.hpp"
+#include "adapters/etcd/changes.hpp"
 #include "adapters/etcd/methods.hpp"
 #include "adapters/etcd/peer_http.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
@@ -144,61 +145,6 @@ pb::AlarmRequest alarm_request(pb::AlarmRequest::AlarmAction action, MemberId me
     request.set_alarm(to_wire(kind));
     return request;
 }
-
-// Collects the changes of a watch.
-class ChangeReader {
-  public:
-    std::optional<NotDone> take(const std::string& message) {
-        pb::WatchResponse response;
-        if (!response.ParseFromString(message)) return Unknown{"a watch event is malformed"};
-        begun_ = true;
-        if (response.compact_revision() != 0)
-            return Refused{Refusal::compacted, "compacted up to revision " +
-                                                   std::to_string(response.compact_revision())};
-        if (response.canceled())
-            return Refused{Refusal::not_possible,
-                           "the watch was canceled: " + response.cancel_reason()};
-        for (const pb::Event& event : response.events())
-            add(event);
-        if (!response.fragment()) whole_ = all_.size();
-        full_ = size_ > size_max;
-        return full_ ? std::optional<NotDone>(Unknown{"enough"}) : std::nullopt;
-    }
-
-    // The watch has no end of its own: it ends by the deadline, or because there is enough.
-    bool is_good(const Answer<Done>& ended) const {
-        return begun_ && (full_ || std::holds_alternative<Unknown>(ended));
-    }
-    std::vector<Change> whole_revisions() && {
-        all_.resize(whole_);
-        return std::move(all_);
-    }
-
-  private:
-    static constexpr std::size_t size_max = 64 << 20;
-
-    void add(const pb::Event& event) {
-        Change change;
-        change.revision = Revision{event.kv().mod_revision()};
-        const bool same = !all_.empty() && all_.back().revision == change.revision;
-        change.number = same ? all_.back().number + 1 : 0;
-        if (!same) whole_ = all_.size();
-        change.deletes = event.type() == pb::Event::DELETE;
-        change.key = event.kv().key();
-        change.lease = event.kv().lease();
-        pb::KeyValue key_alone;
-        key_alone.set_key(change.key);
-        change.record = (change.deletes ? key_alone : event.kv()).SerializeAsString();
-        size_ += change.key.size() + change.record.size();
-        all_.push_back(std::move(change));
-    }
-
-    std::vector<Change> all_;
-    std::size_t whole_ = 0;  // so many of them belong to revisions that are complete
-    std::size_t size_ = 0;
-    bool begun_ = false;
-    bool full_ = false;
-};
 
 NotDone refused_by_peer_port(const PeerReply& reply) {
     constexpr unsigned precondition_failed = 412;  // etcd: another X-Etcd-Cluster-ID
@@ -464,19 +410,11 @@ Answer<std::optional<std::string>> Client::get(const std::string& key, Span dead
 }
 
 Answer<std::vector<Change>> Client::changes(Revision from, Span during) {
-    pb::WatchRequest request;
-    pb::WatchCreateRequest& create = *request.mutable_create_request();
-    create.set_key(std::string(1, '\0'));
-    create.set_range_end(std::string(1, '\0'));
-    create.set_start_revision(from.value);
-    create.set_fragment(true);
-    ChangeReader reader;
-    Answer<Done> ended =
-        wire_->link->read(methods::watch.path, request.SerializeAsString(), deadline_after(during),
-                          [&](const std::string& message) { return reader.take(message); });
-    if (reader.is_good(ended)) return std::move(reader).whole_revisions();
-    return then<std::vector<Change>>(std::move(ended),
-                                     [](const Done&) { return std::vector<Change>(); });
+    return read_changes(*wire_->link, from, during);
+}
+
+Answer<NextChanges> Client::changes_after(Revision known, Span during) {
+    return read_changes_after(*wire_->link, known, during);
 }
 
 Answer<Revision> Client::repeat(const std::vector<Change>& changes, Span deadline) {

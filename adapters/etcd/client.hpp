@@ -67,6 +67,11 @@ struct StoredKey {
 
 enum class DowngradeAction { validate, enable, cancel };
 
+struct NextChanges {
+    std::vector<Change> changes;  // may begin with the puts of the revision that was known
+    Revision newest;              // of the member, when the read began
+};
+
 class Client {
   public:
     // Refused: a malformed URL, https without `tls`, unreadable files. Does not connect yet.
@@ -133,9 +138,12 @@ class Client {
     Answer<std::optional<std::string>> get(const std::string& key, Span deadline);
     // All changes of all keys from revision `from` on that arrive within `during`, in order; less
     // when they exceed 64 MiB. Only whole revisions. Refused with Refusal::compacted: they are no
-    // longer all there. To lose nothing, begin AT the last revision that is known, not after it:
-    // when a compaction ends there, 3.4.23 drops deletions of the next one without a word.
+    // longer all there. An empty answer does not show that there are none.
     Answer<std::vector<Change>> changes(Revision from, Span during);
+    // The same for a reader that must lose nothing. If the member has a later revision, it returns
+    // at least one or fails, and takes up to a minute longer for that. Refusal::compacted also
+    // means that a revision is too large to be read: in both cases only a snapshot leads past it.
+    Answer<NextChanges> changes_after(Revision known, Span during);
     // Makes the changes of one revision once more, in one transaction. Their leases must exist.
     // Returns the revision that this made.
     Answer<Revision> repeat(const std::vector<Change>& changes, Span deadline);

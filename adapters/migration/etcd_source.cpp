@@ -54,9 +54,10 @@ class EtcdSource final : public Source {
     }
 
     Result<News> news(Span patience) override {
-        auto answer = client_->changes(reached_, std::max(patience, shortest_watch));
-        auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
-        if (changes == nullptr) return failure_of(answer, name_);
+        auto answer = client_->changes_after(reached_, std::max(patience, shortest_watch));
+        auto* next = std::get_if<etcd::NextChanges>(&answer);
+        if (next == nullptr) return failure_of(answer, name_);
+        auto* const changes = &next->changes;
         const auto fresh = std::find_if(changes->begin(), changes->end(), [&](const auto& change) {
             return change.revision > reached_;
         });
@@ -129,6 +130,12 @@ class EtcdSource final : public Source {
         const MemberStatus now = client_->status(source_deadline);
         if (!now.answers) return unavailable("does not answer", name_);
         return now.alarm_corrupt;
+    }
+
+    Result<bool> is_cluster(ClusterId id) override {
+        const MemberStatus now = client_->status(source_deadline);
+        if (!now.answers) return unavailable("does not answer", name_);
+        return now.cluster_id == id;
     }
 
   private:

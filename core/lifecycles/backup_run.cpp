@@ -181,7 +181,7 @@ constexpr Rule<Run, Run> rules[] = {
     {Q13, following, resumed_chain_broke,   distrust_store,     closing,   "the backup that the spool names cannot be continued"},
     {Q14, following, broke<other_cluster>,  start_over,         closing,   "the cluster was restored or replaced; starting over with a new snapshot"},
     {Q15, following, broke<rolled_back>,    start_over,         closing,   "the cluster was rolled back to an older state; starting over with a new snapshot"},
-    {Q16, following, broke<compacted>,      start_over,         closing,   "the cluster was restored, or etcd compacted changes that were not read yet; starting over with a new snapshot"},
+    {Q16, following, broke<compacted>,      start_over,         closing,   "the cluster was restored, or etcd compacted changes that were not read yet, or one is too large to be read; starting over with a new snapshot"},
     {Q17, following, broke<snapshot_gone>,  distrust_store,     closing,   "the snapshot was deleted from the store; starting over with a new snapshot"},
     {Q18, following, broke<damaged>,        distrust_store,     closing,   "part of the backup is damaged or missing from the store; starting over with a new snapshot"},
     {Q19, following, broke<hash_differs>,   distrust_store,     closing,   "the backup's hash does not match the member's; starting over with a new snapshot"},

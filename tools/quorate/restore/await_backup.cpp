@@ -32,9 +32,9 @@ std::optional<Revision> stored_revision(store::ObjectStore& store, const backup:
 // Whether the member's history after `stored` shows a deletion of these keys. False also when that
 // history has been compacted.
 bool is_deleted_after(etcd::Client& member, Revision stored, const KeySelection& keys) {
-    const auto answer = member.changes(stored, history_read_time);
-    const auto* changes = std::get_if<std::vector<etcd::Change>>(&answer);
-    return changes != nullptr && std::ranges::any_of(*changes, [&](const etcd::Change& change) {
+    const auto answer = member.changes_after(stored, history_read_time);
+    const auto* next = std::get_if<etcd::NextChanges>(&answer);
+    return next != nullptr && std::ranges::any_of(next->changes, [&](const etcd::Change& change) {
                if (change.revision <= stored || !selects(keys, change.key)) return false;
                const auto object =
                    revisions::read_kube_object(revisions::user_value(change.record));
