@@ -248,6 +248,10 @@ class Program {
         if (const auto [example, end] = guide_.examples.equal_range(listed.path); !left.empty())
             return "unexpected argument \"" + left.front() + "\"" +
                    (example == end ? "" : "; an example: " + command(example->second));
+        if (const auto early = app_.remaining(); !early.empty() && early.front().starts_with('-'))
+            return early.front() + ": options come after the command";
+        if (const auto at = message.find(": At Most 1 required"); at != std::string::npos)
+            return message.substr(0, at) + ": is given more than once";
         if (constexpr std::string_view no_number = "Could not convert: ";
             message.starts_with(no_number))
             return message.substr(no_number.size()) + ": must be a number";
