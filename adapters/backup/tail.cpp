@@ -378,6 +378,7 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
     Point point = point_of(listed, found->state);
     if (!found->note.empty()) point.note = found->note;
     point.ancestry = fork_from(backups, found->state);
+    point.highest_related = highest_related_revision(backups, found->state);
     // Users that changed after the last key did belong to the newest state, but to no revision.
     const auto changed = users_changed_at(listed.objects, point.snapshot.name);
     point.has_stale_users = has_stale_users(backups, found->state) ||

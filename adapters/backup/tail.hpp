@@ -68,6 +68,7 @@ struct Point {
     std::vector<Piece> pieces = {};   // that lead from the snapshot to the revision
     std::vector<Fork> ancestry = {};  // of a timeline that begins here
     bool has_stale_users = false;     // users or roles changed between the snapshot and here
+    Revision highest_related = {};    // highest_related_revision()
 };
 
 // The same snapshot with its changes up to an earlier revision, which is not before the snapshot's.

@@ -263,9 +263,12 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments) {
     const auto time = parse_rfc3339(*arguments.time);
     if (!time)
         return refused(
-            "is not a time such as 10m, 2026-12-22T14:03:00Z or 2026-12-22T15:03:00+01:00",
+            "is not a time such as 10m, or with its zone, 2026-12-22T14:03:00Z or "
+            "2026-12-22T15:03:00+01:00",
             *arguments.time);
     if (*time > clock::wall()) return refused("is in the future", *arguments.time);
+    // The instant zero stands for the newest state.
+    if (*time <= Instant{}) return refused("is before any backup", *arguments.time);
     moment.time = *time;
     return moment;
 }
@@ -369,7 +372,8 @@ Result<Fetched> fetch_source(const RestoreSource& source, const fs::path& to, co
             : " and the changes up to revision " + std::to_string(point->revision.value);
     const std::vector<Loss> losses = losses_in_store(*best, *listed, source);
     return Fetched{snapshot.name + later,   snapshot.name,      point->revision, best->sha256,
-                   snapshot.origin.lineage, point->complete_at, losses,          point->ancestry};
+                   snapshot.origin.lineage, point->complete_at, losses,          point->ancestry,
+                   point->highest_related};
 }
 
 Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
@@ -401,7 +405,7 @@ Result<std::string> stage_source(const Staging& staging, const disk::Volume& vol
     const AuthStep step =
         QUORATE_TRY(staging.commit({volume, source.quota, source.tls, source.is_adopted},
                                    {.title = without_secrets(source.place),
-                                    .served = served,
+                                    .served = std::max(served, fetched->highest_related),
                                     .ancestry = fetched->ancestry,
                                     .give_up = source.give_up},
                                    fetched->losses));

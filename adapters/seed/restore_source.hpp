@@ -44,6 +44,7 @@ struct Fetched {
     Instant at = {};                  // when it was taken, or the last change written; 0: not known
     std::vector<Loss> losses = {};    // what the source has, or had, and the fetched file lacks
     std::vector<Fork> ancestry = {};  // of the timeline that begins with it
+    Revision highest_related = {};    // as in backup::Point; 0 for a file
 };
 
 // Writes the plain snapshot of etcd to a file. `changes`: as in backup::fetch_point.

@@ -217,6 +217,7 @@ TEST_F(RightBackup, IsFoundInTheTimelineBeforeARestore) {
     const std::string local =
         utc_text(then + hours(2)).substr(0, 19) + utc_stamp_ms(then).substr(15, 4) + "+02:00";
     EXPECT_EQ(planned({"--at", local})["keys"], 7);
+    EXPECT_EQ(plan({"--at", "1970-01-01T00:00:00Z"}).status, 2) << "zero is not the newest";
 
     // Without a store it is the cluster's own, and a duration counts back from now.
     ASSERT_EQ(cluster.command({"backup", "enable", store}).status, 0);

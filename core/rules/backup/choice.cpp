@@ -340,6 +340,24 @@ bool has_stale_users(Store store, const Stretch& state) {
     });
 }
 
+Revision highest_related_revision(Store store, const Stretch& state) {
+    // Any writer to the store can claim a revision, and must not make etcd's overflow.
+    constexpr Revision plausible_max{std::int64_t{1} << 48};
+    const auto lineages_of = [](const StoredBackup& backup) {
+        std::vector<Lineage> all{backup.owner.lineage};
+        for (const Fork& fork : backup.ancestry)
+            all.push_back(fork.parent.lineage);
+        return all;
+    };
+    const std::vector<Lineage> own = lineages_of(store[state.backup]);
+    Revision highest = state.until;
+    for (const StoredBackup& other : store)
+        if (other.reach() <= plausible_max &&
+            std::ranges::find_first_of(own, lineages_of(other)) != own.end())
+            highest = std::max(highest, other.reach());
+    return highest;
+}
+
 std::vector<Fork> with_parent(const Fork& parent, std::vector<Fork> its_ancestry) {
     its_ancestry.insert(its_ancestry.begin(), parent);
     if (its_ancestry.size() > ancestry_max) its_ancestry.resize(ancestry_max);

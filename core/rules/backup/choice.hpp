@@ -73,6 +73,10 @@ TimeCoverage coverage_until(std::span<const StoredBackup> store, const Past& pas
 // Whether another snapshot shows that users or roles had changed before this state.
 bool has_stale_users(std::span<const StoredBackup> store, const Stretch& state);
 
+// The highest revision in the backups of all clusters that share a past with this state. Their
+// clients may come to the restored cluster, so it must begin above that.
+Revision highest_related_revision(std::span<const StoredBackup> store, const Stretch& state);
+
 // The ancestry of a timeline that begins with this state.
 std::vector<Fork> fork_from(std::span<const StoredBackup> store, const Stretch& state);
 // The same for a parent that is not read from a store.

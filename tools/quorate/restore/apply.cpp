@@ -132,6 +132,7 @@ Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& 
     if (planned.served != Revision{} && plan.served > planned.served)
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
+    plan.served = std::max(plan.served, plan.highest_related);
     const OperationId id = new_operation_id();
     const auto seed = upload_to_seed(restores, *candidates, id, plan);
     if (!seed) return unusable(seed.error());

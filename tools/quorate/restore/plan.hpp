@@ -15,11 +15,12 @@ namespace quorate::cli {
 
 struct RestorePlan {
     Source source;
-    std::string name;             // of the snapshot, or its file
-    Revision served;              // by the cluster, at the time of the plan
-    std::string token;            // 12 hex digits
-    Epoch epoch = {};             // in which the plan holds; 0: there was no cluster yet
-    bool without_quorum = false;  // no member served; see Restore::without_quorum
+    std::string name;               // of the snapshot, or its file
+    Revision served;                // by the cluster, at the time of the plan
+    std::string token;              // 12 hex digits
+    Epoch epoch = {};               // in which the plan holds; 0: there was no cluster yet
+    bool without_quorum = false;    // no member served; see Restore::without_quorum
+    Revision highest_related = {};  // as in Fetched; a plan that is kept reads the store again
 };
 
 // Of this snapshot in this epoch of the cluster: after a restore or a rebuild it is void. `record`:

@@ -24,7 +24,8 @@ std::string in_seconds(Span span) { return std::to_string((span.us + 999'999) / 
 
 // Rounded down to millions, because it grows until the restore is carried out.
 std::int64_t first_revision(const RestorePreview& preview) {
-    const Revision last = std::max(preview.plan.served, preview.content.revision);
+    const Revision last =
+        std::max({preview.plan.served, preview.plan.highest_related, preview.content.revision});
     return (last.value + agent::revision_jump()) / 1'000'000 * 1'000'000;
 }
 
@@ -72,6 +73,7 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.plan.source.sha256 = fetched->sha256;
     preview.plan.source.ancestry = fetched->ancestry;
     preview.plan.name = fetched->title;
+    preview.plan.highest_related = fetched->highest_related;
     const Lineage& own = wanted.asker.lineage;
     if (!own.value.empty() && fetched->cluster != own) preview.other = fetched->cluster;
     const auto users = revisions::read_users(folder / "snapshot.db");

@@ -124,6 +124,16 @@ TEST_F(BackupChoice, StopsAtATimeThatMayBeAfterARestore) {
     EXPECT_EQ(coverage(days_ago(7)), TimeCoverage::gap);
 }
 
+TEST_F(BackupChoice, KnowsTheRevisionsThatAnEarlierRestoreHasServed) {
+    add("a", prod, 1, 26);
+    add("copy", staging, 1000, 1005);
+    const Stretch state{0, Revision{10}};
+    EXPECT_EQ(highest_related_revision(store, state), Revision{26});
+    store[1].ancestry = fork(prod, 10, 26);
+    add("forged", prod, INT64_MAX - 1, 0);
+    EXPECT_EQ(highest_related_revision(store, state), Revision{1005});
+}
+
 TEST_F(BackupChoice, StopsAtSeveralClusters) {
     add("a", prod, 1, 26);
     add("c", staging, 1, 3, days_ago(1));
