@@ -362,7 +362,7 @@ std::string explain(const RuleHit& hit) {
     if (hit.subject) text = "replica " + ordinal_text(*hit.subject) + ": ";
     if (hit.verdict == Verdict::refused) text += "refused: ";
     text += because_of(hit.rule);
-    if (!hit.detail.empty()) text += ": " + hit.detail;
+    if (!hit.detail.empty() && hit.detail != because_of(hit.rule)) text += ": " + hit.detail;
     text += " (" + rule_name(hit.rule);
     if (hit.from != hit.to)
         text += " " + phase_name(hit.machine, hit.from) + " -> " + phase_name(hit.machine, hit.to);

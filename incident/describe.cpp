@@ -168,7 +168,7 @@ Action action_of(const Facts& facts, const Command& command) {
 
 std::string reason_of(const RuleHit& hit) {
     return (hit.verdict == Verdict::taken ? "" : "refused: ") + because_of(hit.rule) +
-           (hit.detail.empty() ? "" : ": " + hit.detail);
+           (hit.detail.empty() || hit.detail == because_of(hit.rule) ? "" : ": " + hit.detail);
 }
 
 std::vector<std::string> known_in(const State& state) {

@@ -74,7 +74,7 @@ constexpr Rule<AlarmState> rules[] = {
     {K02,  raised,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
     {K12,  raised,    migration_has_closed_it, parked,
           "a migration to another cluster has closed this one, so it refuses writes; its data is kept",
-          {"stop this cluster once the migration is done. Only to use it again, without what was written to the new one, run", ActionKind::disarm_alarm}},
+          {"once the migration is done, uninstall this cluster on all its machines. Only to use it again, without what was written to the new one, run", ActionKind::disarm_alarm}},
     {K04,  raised,    members_differ_without_majority, parked,
           "the members' content differs, and there is no majority to decide which is correct",
           "compare the members (etcdctl endpoint hashkv --cluster); first remove any member that is not serving, then the one with bad data: etcdctl member remove ID"},

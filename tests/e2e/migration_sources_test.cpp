@@ -156,6 +156,7 @@ TEST_F(MigrationSources, AClusterOfQuorateStaysClosedUntilAbort) {
         {"migrate", "apply", "--token", nlohmann::json::parse(planned.out)["token"]});
     ASSERT_EQ(moved.status, 0) << moved.err;
     EXPECT_NE(source.await_parked().dump().find("a migration"), std::string::npos);
+    EXPECT_TRUE(source.command({"status"}).out.starts_with("parked: closed by a migration"));
     EXPECT_FALSE(
         std::holds_alternative<Revision>(source.serving_client()->put("/b", "x", seconds(30))));
 

@@ -175,9 +175,9 @@ Result<void> check_backup_store(const BackupPlan& plan) {
         if (listed && std::ranges::any_of(listed->snapshots, &backup::Manifest::encrypted))
             return refused(
                 "holds encrypted snapshots, and this backup would be plain; give a public key, or "
-                "none, with quorate up --set backup_encrypt_to=KEY, or for a running cluster "
-                "quorate backup enable --encrypt-to KEY; to restore them into a new cluster, also "
-                "give quorate up --from STORE --identity PRIVATE-KEY-FILE",
+                "none: quorate backup enable takes --encrypt-to KEY, and quorate up takes --set "
+                "backup_encrypt_to=KEY. To restore them into a new cluster, also give --from STORE "
+                "--identity PRIVATE-KEY-FILE",
                 plan.settings.store);
         if (!listed && listed.error().kind == FailureKind::unavailable)
             return tl::unexpected(listed.error());

@@ -46,6 +46,16 @@ std::string age_in(const Json& pod, std::int64_t now) {
     return made ? age_text(seconds(now - *made)) : "-";
 }
 
+// The last line of an agent can be long, and one problem has it for all pods.
+std::string without_known_error(const std::string& text, const std::vector<Finding>& problems) {
+    constexpr std::string_view start = ": quorate: ";
+    const std::size_t at = text.find(start);
+    const auto repeats_it = [&](const Finding& one) {
+        return one.what.ends_with(text.substr(at + start.size()));
+    };
+    return at != text.npos && std::ranges::any_of(problems, repeats_it) ? text.substr(0, at) : text;
+}
+
 Row wide_part(const Json& pod, const MemberCells& cells) {
     const Json restarts = restarts_in(pod);
     return {cells.lag,
@@ -148,7 +158,9 @@ std::string render_problems(const Picture& picture) {
     text += render_troubles(status);
     for (const auto& [pod, silent_because] : picture.pods)
         if (!silent_because.empty())
-            text += pod.name + " does not answer: " + silent_because + "\n";
+            text += pod.name +
+                    " does not answer: " + without_known_error(silent_because, status.problems) +
+                    "\n";
     // Kubernetes knows better why an agent does not answer.
     std::vector<Finding> problems = status.problems;
     std::erase_if(problems, [](const Finding& one) { return one.topic == Topic::agent; });

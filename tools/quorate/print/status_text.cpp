@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/word_for.hpp"
+#include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/slow_disks.hpp"
@@ -396,6 +397,9 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     const std::string verdict = verdict_painted(status, colour) + ": ";
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
     if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
+    // Its members serve reads, which would look as if all were well.
+    if (status.parked && status.parked->reason == because_of(RuleId::K12))
+        return verdict + "closed by a migration; it refuses writes\n";
     const char* loss = reaches_no_quorum(status) && status.phase != Phase::quorum_lost
                            ? ", no quorum is reachable"
                            : "";

@@ -176,6 +176,8 @@ class MigrationCommand {
             if (const auto state = migration_files(layout_).read_state().value_or(std::nullopt);
                 state && state->phase == MigrationPhase::done && arguments_.then.empty())
                 std::cout << "what clients need to connect is in " << layout_.client_env().string()
+                          << "\nquorate up does not start at boot by itself; see "
+                             "docs/migration.md#start-at-boot"
                           << std::endl;
             return Exit::ok;
         }
