@@ -37,7 +37,7 @@ Result<void> write_repaired(const fs::path& db, const MembershipRepair& repair) 
     const Scratch repaired(db.parent_path() / "db.tmp.repaired");
     // Until then such a file would take the room that this attempt needs.
     for (const char* suffix : {"", ".written"})
-        QUORATE_TRY(remove_tree(repaired.path().string() + suffix));
+        ::unlink((repaired.path().string() + suffix).c_str());
     QUORATE_TRY(check_room(db, static_cast<std::uint64_t>(before.st_size)));
     SnapshotWriter writer(repaired.path(), disk::Sync::follows);
     QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {

@@ -111,9 +111,10 @@ TEST_F(Upgrade, OneCommandGoesFrom34To37AndLosesNothing) {
     expect_all_run(etcd_3_7, ids);
     for (int i = 0; i < 3; ++i) {
         const auto copies = cluster().copies(i);
-        ASSERT_EQ(copies.size(), 2U) << i;
-        EXPECT_TRUE(copies[0].ends_with("-from-3-5-35")) << copies[0];
-        EXPECT_TRUE(copies[1].ends_with("-from-3-6-16")) << copies[1];
+        ASSERT_EQ(copies.size(), 3U) << i;
+        EXPECT_TRUE(has(copies[0], "-from-3-4-")) << copies[0];
+        EXPECT_TRUE(copies[1].ends_with("-from-3-5-35")) << copies[1];
+        EXPECT_TRUE(copies[2].ends_with("-from-3-6-16")) << copies[2];
     }
 }
 
