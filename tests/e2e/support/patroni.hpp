@@ -58,7 +58,8 @@ class Patroni {
     }
     void restart() {
         if (process_.pid() != 0) process_.stop(SIGTERM);
-        std::vector<std::string> command{"patroni", dir_ / "patroni.yml"};
+        // It enters its working directory again, and that of the tests may be closed to its user.
+        std::vector<std::string> command{"env", "--chdir", dir_, "patroni", dir_ / "patroni.yml"};
         if (::geteuid() == 0)
             command.insert(command.begin(), {"setpriv", std::string("--reuid=") + user,
                                              "--regid=" + group(), "--clear-groups"});
