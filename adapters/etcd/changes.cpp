@@ -98,7 +98,11 @@ class EndedWatch {
 };
 
 Answer<NextChanges> read_late_revision(Link& link, Revision known, bool in_fragments) {
-    EndedWatch watch(link, {known, next_revision_deadline, known, in_fragments, true});
+    EndedWatch watch(link, {.from = known,
+                            .during = next_revision_deadline,
+                            .known = known,
+                            .in_fragments = in_fragments,
+                            .ends_at_news = true});
     if (watch.was_too_large() && !in_fragments) return read_late_revision(link, known, true);
     if (!watch.is_good() || watch.has_news()) return std::move(watch).answer();
     const std::string next = "the changes after revision " + std::to_string(known.value);
@@ -119,7 +123,7 @@ Answer<std::vector<Change>> read_changes(Link& link, Revision from, Span during)
 // It begins AT the known revision: when a compaction ends at the next one, 3.4.23 drops the
 // deletions of that one without a word.
 Answer<NextChanges> read_changes_after(Link& link, Revision known, Span during) {
-    EndedWatch watch(link, {known, during, known});
+    EndedWatch watch(link, {.from = known, .during = during, .known = known});
     if (watch.has_news()) return std::move(watch).answer();
     const bool is_large = watch.was_too_large();
     if (is_large && !watch.member_was_ahead()) {
@@ -128,7 +132,9 @@ Answer<NextChanges> read_changes_after(Link& link, Revision known, Span during) 
         if (!future.member_was_ahead() && !future.was_too_large())
             return std::move(future).answer();
     }
-    if (is_large) watch = EndedWatch(link, {known, during, known, true});
+    if (is_large)
+        watch = EndedWatch(link,
+                           {.from = known, .during = during, .known = known, .in_fragments = true});
     if (watch.is_good() && !watch.has_news() && watch.member_was_ahead())
         return read_late_revision(link, known, is_large);
     return std::move(watch).answer();

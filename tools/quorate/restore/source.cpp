@@ -38,8 +38,7 @@ void add_source_options(const Verb& verb, Source& source, MomentArguments& momen
          {verb.add_option(
               "--at", [&moment](const std::string& time) { moment.time = as_absolute(time); },
               "use the state at this time, such as 10m (ago) or 2026-12-22T14:03:00Z, to within 5 "
-              "s; "
-              "needs a continuous backup"),
+              "s; needs a continuous backup"),
           verb.add_option("--revision", moment.revision, "use the state at this revision")
               .excludes({"--at"}),
           verb.add_option("--before-delete", moment.deleted_key,
