@@ -8,6 +8,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/clock/clock.hpp"
+#include "core/rules/backup/reading.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -180,7 +181,6 @@ BackupOutcome ContinuousBackup::read_member() {
     auto answer = client.changes_after(tail_->reached(), during);
     const Instant read_until = clock::wall();
     const Span took = clock::since_boot() - began;
-    const bool ended_on_time = took + milliseconds(100) >= during && took < during + seconds(1);
 
     // Revisions alone prove nothing: a restored cluster may be at any.
     const MemberStatus status = client.status(member_deadline);
@@ -201,9 +201,11 @@ BackupOutcome ContinuousBackup::read_member() {
     }
     if (!tail_->take(client, std::move(next->changes), read_until))
         return BackupOutcome::rolled_back;
-    // A busy member is always a little ahead after a read that has kept up with it.
-    const Revision due = ended_on_time ? next->newest : std::max(next->newest, status.revision);
-    return confirm(status, tail_->reached() < due);
+    return confirm(status, was_cut_short({.planned = during,
+                                          .took = took,
+                                          .reached = tail_->reached(),
+                                          .member_before = next->newest,
+                                          .member_after = status.revision}));
 }
 
 // Whether the chain holds all that the cluster held at the end of the last read.

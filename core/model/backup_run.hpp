@@ -62,7 +62,7 @@ enum class BackupOutcome : std::uint8_t {
 
     // Of read_member. With the first two it has taken the changes.
     users_changed,  // users, roles or the switch for authentication differ from the snapshot's
-    unconfirmed,    // the member has no quorum, or does not report whether its users have changed
+    unconfirmed,    // the read was cut short, the member has no quorum, or its users are unknown
     member_behind,  // its revision is lower than the chain's
 
     // The chain cannot be continued.
@@ -133,6 +133,7 @@ struct FollowedChain {
     std::optional<Instant> behind_since{};
     std::optional<Instant> unconfirmed_since{};
     Instant confirmed_until{};  // by the wall clock: the snapshot had the member's users until then
+    Instant doubted_until{};    // the end of the last read that the member did not confirm
     ProofStep proof_step = ProofStep::check_chain;
     Instant proof_at{};
 };

@@ -8,6 +8,7 @@
 #include "core/engine/backup_run.hpp"
 #include "core/explain.hpp"
 #include "core/lifecycles/backup_run.hpp"
+#include "core/rules/backup/reading.hpp"
 #include "sim/backup/stores.hpp"
 #include "sim/kernel/streams.hpp"
 
@@ -24,6 +25,7 @@ enum class BackupFault : std::uint8_t {
     spool_full,
     member_away,
     member_lags,
+    watch_is_late,  // as after a large revision: a read brings one revision, after a long time
     no_quorum,
     snapshot_deleted,
     piece_lost,
@@ -199,7 +201,9 @@ class BackupWorld final : BackupPorts {
             expect(store_.holds(content_at(run.stored_until), true),
                    "the store lacks a change that the backup reports as stored");
         const bool is_silent = backup_delay(run).trouble == BackupTrouble::none;
-        const bool is_long_task = program_.store_task && !lasts(BackupFault::store_away) &&
+        const bool fails_at_once =
+            lasts(BackupFault::store_away) && !lasts(BackupFault::store_hangs);
+        const bool is_long_task = program_.store_task && !fails_at_once &&
                                   (program_.store_task->task == BackupTask::take_snapshot ||
                                    program_.store_task->task == BackupTask::read_back);
         if (is_new || !is_silent || is_long_task || settings_.snapshots_only)
@@ -258,7 +262,7 @@ class BackupWorld final : BackupPorts {
         if (is_store_task(task) || task == BackupTask::drill)
             begin(task);
         else
-            results.push_back({task, carry_out(task)});
+            results.push_back({task, carry_out(task), now_ - began_at});
         // The program gives the store ten seconds to end a task when it is asked to stop.
         program_.is_killed |=
             program_.stop_at != Instant{} && now_ > program_.stop_at + seconds(10);
@@ -336,7 +340,11 @@ class BackupWorld final : BackupPorts {
     BackupOutcome read_member(Chain& chain) {
         program_.read_at = now_;
         if (lasts(BackupFault::member_away)) return failed;
-        pass(seconds(3));
+        const bool is_late = lasts(BackupFault::watch_is_late) && cluster_.keys > chain.reached;
+        ChangeRead read{seconds(3), seconds(3), {}, Revision{cluster_.keys}, {}};
+        if (is_late) read.took = seconds(4 + static_cast<std::int64_t>(below(60)));
+        pass(read.took);
+        program_.read_at = program_.read_at + Span{read.took.us - read.planned.us};
         const ClusterContent& snapshot = store_.chains[chain.id].snapshot;
         if (cluster_.timeline != snapshot.timeline && flaw_ != BackupFlaw::ignores_restore)
             return !restore_keeps_id_              ? other_cluster
@@ -347,12 +355,16 @@ class BackupWorld final : BackupPorts {
             if (flaw_ != BackupFlaw::ignores_compaction) return compacted;
             chain.written = compacted_;
         }
-        chain.reached = std::max(chain.reached, cluster_.keys);
+        chain.reached = is_late ? chain.reached + 1 : std::max(chain.reached, cluster_.keys);
+        read.reached = Revision{chain.reached};
+        read.member_after = Revision{cluster_.keys};
         chain.read_until = now_;
         if (chain.reached == chain.written) chain.written_until = now_;
         if (lasts(BackupFault::no_quorum)) return unconfirmed;
         chain.has_stale_users = cluster_.users != snapshot.users;
-        if (!chain.has_stale_users || flaw_ == BackupFlaw::ignores_users) return done;
+        if (!chain.has_stale_users || flaw_ == BackupFlaw::ignores_users)
+            return was_cut_short(read) && flaw_ != BackupFlaw::trusts_every_read ? unconfirmed
+                                                                                 : done;
         if (flaw_ != BackupFlaw::omits_note_of_users)
             chain.must_note_users |= !std::exchange(chain.has_noted_users, true);
         return users_changed;

@@ -1,7 +1,7 @@
 // One simulated life of a continuous backup: the rules of the core, a modelled cluster, spool and
 // store, and a program that is stopped, killed and started again. For up to an hour the store is
-// slow, full, away or refuses, loses objects, and the cluster compacts, changes its users and is
-// restored. Then the faults end. It checks that
+// slow, full, away or refuses, loses objects, and the cluster compacts, delivers changes late,
+// changes its users and is restored. Then the faults end. It checks that
 //   - the store has all keys and users up to the time that the backup reports;
 //   - changes that were stored after a change of users carry a note of it;
 //   - no fault of the store alone keeps the backup from reading;
@@ -29,6 +29,7 @@ enum class BackupFlaw : std::uint8_t {
     ignores_restore,
     hides_failed_send,
     trusts_the_store,
+    trusts_every_read,
     waits_for_the_store,
 };
 

@@ -43,7 +43,10 @@ void break_chain(FollowedChain& chain, BackupOutcome why) {
 // The store has everything up to this time once the spool is empty.
 Instant complete_until(const BackupRun& run) {
     if (run.chain.is_resumed || run.chain.broken) return {};
-    return std::min(run.facts.written_until, run.chain.confirmed_until);
+    const Instant written = run.facts.written_until;
+    if (run.chain.confirmed_until <= written) return run.chain.confirmed_until;
+    // What an unconfirmed read lacked came with a later one, which is not written yet.
+    return written > run.chain.doubted_until ? written : Instant{};
 }
 
 // Not the later of both times: the wall clock may have been set back.
@@ -51,7 +54,7 @@ void note_stored(BackupRun& run, Instant until) {
     if (until != Instant{}) run.stored_until = until;
 }
 
-void fold_read(BackupRun& run, BackupOutcome outcome) {
+void fold_read(BackupRun& run, BackupOutcome outcome, Span took) {
     using enum BackupOutcome;
     const Instant now = run.facts.now;
     FollowedChain& chain = run.chain;
@@ -67,8 +70,11 @@ void fold_read(BackupRun& run, BackupOutcome outcome) {
     }
     chain.behind_since.reset();
     chain.was_read = true;
+    // The wall clock may have been set back.
+    chain.doubted_until = std::min(chain.doubted_until, run.facts.read_until);
     if (outcome == unconfirmed) {
-        chain.unconfirmed_since = chain.unconfirmed_since.value_or(now);
+        chain.doubted_until = run.facts.read_until;
+        chain.unconfirmed_since = chain.unconfirmed_since.value_or(now - took);
         run.is_connected = !stays_unconfirmed(run);  // another member may have a quorum
         return;
     }
@@ -148,7 +154,7 @@ void fold_backup_result(BackupRun& run, const BackupResult& result) {
                 count_attempt(run.retry.member, has_failed, member_pauses, now);
             return;
         case read_member:
-            return fold_read(run, result.outcome);
+            return fold_read(run, result.outcome, result.took);
         case write_spool:
             run.has_unsent |= is_done;
             return count_attempt(run.retry.spool, has_failed, store_pauses, now);
