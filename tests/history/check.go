@@ -160,7 +160,7 @@ func checkWrites(h *History, log *Log, v Verdict) {
 	}
 	for revision, events := range log.events {
 		for _, event := range events {
-			if event.Version == 0 {
+			if event.Version == 0 || strings.HasPrefix(event.Key, bulkPrefix) {
 				continue
 			}
 			if other := log.revisionOf[event.Value]; other != 0 {

@@ -35,6 +35,8 @@ func (r *Round) inject(action string, ordinal int, random *rand.Rand) {
 		time.Sleep(3 * time.Second)
 	case "compact":
 		r.compact()
+	case "bulk":
+		r.writeInBulk(random)
 	case "abort":
 		// There may be nothing left to cancel, so every exit code is right.
 		output, code := r.cluster.run(commandTime, "abort")

@@ -69,7 +69,7 @@ func (s Step) stopsMembers(size int) bool {
 
 // mustGoUnnoticed says whether a cluster of this size has to serve every request during the step.
 func (s Step) mustGoUnnoticed(size int) bool {
-	if s.has(outages...) || s.has(damages...) || s.has("power-cut", "restore") {
+	if s.has(outages...) || s.has(damages...) || s.has("power-cut", "restore", "bulk") {
 		return false
 	}
 	return min(size, s.sizeAfter(size)) >= 3 || !s.has("upgrade", "set", "rotate-ca")
@@ -99,7 +99,7 @@ func randomPlan(random *rand.Rand, steps, upgrades int, withFaults bool) []strin
 		if withFaults {
 			choices = append(choices, slices.Repeat([]string{operation + "+" + fault}, 6)...)
 			choices = append(choices, operation+"+power-cut", operation+"+snapshot",
-				fault+"+"+oneOf(outages), oneOf(outages)+"@leader")
+				fault+"+"+oneOf(outages), oneOf(outages)+"@leader", "bulk+"+oneOf([]string{operation, fault}))
 			if size == 5 {
 				choices = append(choices, oneOf(damages)+"+"+oneOf(damages))
 			}
