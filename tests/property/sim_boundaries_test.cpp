@@ -14,12 +14,10 @@
 
 #include "sim/enumerate/enumerate.hpp"
 #include "tests/scenario/scenarios.hpp"
+#include "tests/support/life_counts.hpp"
 
 namespace quorate::sim {
 namespace {
-
-// Only set for sanitizers, with which one life costs as much as twenty.
-bool is_sanitized() { return std::getenv("QUORATE_LAW_CASES") != nullptr; }
 
 EnumerateOptions all_or_a_sample() {
     EnumerateOptions options;
@@ -38,7 +36,7 @@ std::vector<std::string> all_references() {
     std::vector<std::string> names;
     for (const std::string& file : all_scenarios())
         if (file.rfind("reference/", 0) == 0) names.push_back(file.substr(10, file.size() - 14));
-    if (is_sanitized()) return {"forming-one", "wiped-follower"};
+    if (test::is_sanitized()) return {"forming-one", "wiped-follower"};
     return names;
 }
 

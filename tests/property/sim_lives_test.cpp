@@ -17,11 +17,10 @@
 
 #include "sim/run/run.hpp"
 #include "tests/support/covering_lives.hpp"
+#include "tests/support/life_counts.hpp"
 
 namespace quorate::sim {
 namespace {
-
-bool is_set(const char* variable) { return !test::variable(variable).empty(); }
 
 // The combined results of many lives.
 struct Lives {
@@ -45,11 +44,7 @@ struct Lives {
     }
 };
 
-// Under a sanitizer a life costs as much as ten.
-std::uint64_t number_of_lives() {
-    if (is_set("QUORATE_LONG")) return 20'000;
-    return is_set("QUORATE_LAW_CASES") ? 30 : 300;
-}
+std::uint64_t number_of_lives() { return test::life_count(300, 20'000); }
 
 // Other seeds in each run, which no earlier run has seen. A failure names its seed. Only a long run
 // takes them: the verdict of a short one must depend on the code alone.
@@ -57,7 +52,7 @@ TEST(LongLives, OfFreshSeedsKeepTheInvariantsAndSettle) {
     const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
     const auto first = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count());
-    const std::uint64_t number = is_set("QUORATE_LAW_CASES") ? 100 : 2'000;
+    const std::uint64_t number = test::life_count(2'000, 2'000);
     std::cout << "quorate sim swarm --seeds " << first << ".." << first + number - 1 << std::endl;
     Lives lived;
     for (std::uint64_t seed = first; seed < first + number; ++seed)
@@ -130,7 +125,7 @@ std::vector<std::string> missing_in(const Lives& lived, const std::vector<std::s
 }
 
 TEST(Lives, MeetEveryRuleEveryRareTruthAndEveryFaultOfTheHost) {
-    if (is_set("QUORATE_LAW_CASES")) GTEST_SKIP() << "too few lives to meet what is rare";
+    if (test::is_sanitized()) GTEST_SKIP() << "too few lives to meet what is rare";
     const std::vector<std::string> waivers = waived();
     ASSERT_FALSE(waivers.empty()) << "QUORATE_WAIVERS names no file of waivers";
     EXPECT_GT(missing_in({}, waivers).size(), 100U) << "nothing was lived yet";

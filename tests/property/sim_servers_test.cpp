@@ -2,13 +2,13 @@
 #include <gtest/gtest.h>
 
 #include "sim/run/run.hpp"
-#include "tests/support/environment.hpp"
+#include "tests/support/life_counts.hpp"
 
 namespace quorate::sim {
 namespace {
 
 TEST(ServerLives, KeepTheInvariantsAndSettle) {
-    const std::uint64_t lives = test::variable("QUORATE_LONG").empty() ? 100 : 10'000;
+    const std::uint64_t lives = test::life_count(100, 10'000);
     std::uint64_t proposals = 0;
     std::uint64_t takeovers = 0;
     for (std::uint64_t seed = 1; seed <= lives; ++seed) {
@@ -25,7 +25,7 @@ TEST(ServerLives, KeepTheInvariantsAndSettle) {
 }
 
 TEST(AdoptingLives, KeepThePromisesInPodsAndOnServers) {
-    const std::uint64_t lives = test::variable("QUORATE_LONG").empty() ? 60 : 1'500;
+    const std::uint64_t lives = test::life_count(60, 1'500);
     for (std::uint64_t seed = 1; seed <= lives; ++seed) {
         RunOptions options;
         options.seed = seed;
