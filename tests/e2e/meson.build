@@ -92,7 +92,7 @@ test('e2e-upgrade', e2e_tests,
   env: {'QUORATE_BINARY': quorate.full_path()},
   depends: quorate,
   is_parallel: true,
-  priority: 1,
+  priority: 2,  # it takes longest
   timeout: 1500)
 
 # The rolling restart of `set`, `upgrade` and the CA rotation.
