@@ -107,6 +107,8 @@ void Account::add(const Event& event, const Decision& decision, Instant at) {
     offer(entry, Kind::fault, fault_in(state_, event, decision));
     entry.names_cause =
         entry.kind == Kind::fault && !std::holds_alternative<AgentStarted>(event.observation);
+    entry.is_alarm =
+        entry.kind == Kind::fault && std::holds_alternative<ReplicaProbed>(event.observation);
     offer(entry, Kind::request, request_in(state_, event));
     if (const auto* ended = std::get_if<CommandEnded>(&event.observation)) {
         note_outcome(*ended, at);

@@ -159,6 +159,18 @@ void add_operations(const Account& account, std::vector<Period<Operation>>& all)
     std::ranges::sort(all, {}, &Period<Operation>::from);
 }
 
+// An alarm is one fault, until an agent sees it begin for the second time. `entries` are in order.
+void count_alarms_once(std::vector<Entry>& entries) {
+    std::map<std::string, std::set<Ordinal>> seen_by;
+    for (Entry& entry : entries) {
+        if (!entry.is_alarm) continue;
+        std::set<Ordinal>& agents = seen_by[entry.title];
+        if (agents.contains(*entry.replica)) agents.clear();
+        if (!agents.empty()) entry.kind = Kind::routine;
+        agents.insert(*entry.replica);
+    }
+}
+
 }  // namespace
 
 Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> more) {
@@ -227,6 +239,7 @@ Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> mo
     for (const Lane& lane : incident.lanes)
         add_dropouts(lane, accounts, incident);
     std::ranges::stable_sort(incident.entries, {}, &Entry::at);
+    count_alarms_once(incident.entries);
     return incident;
 }
 

@@ -89,6 +89,7 @@ struct Entry {
     std::vector<std::string> known = {};
     std::vector<Issued> commands = {};
     bool names_cause = false;  // of a fault; false: it is only a symptom, such as silence
+    bool is_alarm = false;     // of etcd; every agent sees it
 };
 
 struct Lane {

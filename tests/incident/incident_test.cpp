@@ -69,6 +69,19 @@ class Summary : public testing::Test {
     std::vector<Account> accounts;
 };
 
+TEST_F(Summary, CountsAnAlarmOnceForAllAgents) {
+    begin(3);
+    for (const int second : {2, 3, 4}) {
+        MemberStatus status;
+        status.answers = status.serves = true;
+        status.member_id = status.leader = MemberId{1};
+        status.alarm_nospace = second != 3;
+        for (std::uint32_t agent = 0; agent < 3; ++agent)
+            see(agent, second, ReplicaProbed{Ordinal{0}, status});
+    }
+    EXPECT_SAYS("show 2 faults");
+}
+
 ClusterRecord stopping_for_a_restore() {
     ClusterRecord record;
     record.stage = RecordStage::formed;
