@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/base/wording.hpp"
+#include "core/explain.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/quorum.hpp"
 
@@ -347,6 +348,11 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     status.phase = phase_of(known, status, view, answers);
     name_failed_beginning(status);
     return status;
+}
+
+bool is_closed_by_migration(const ClusterStatus& status) {
+    return status.parked && status.parked->reason == because_of(RuleId::K12) &&
+           std::ranges::any_of(status.members, serves_clients);
 }
 
 bool is_healthy(const ClusterStatus& status) {

@@ -72,6 +72,9 @@ std::vector<NextStep*> next_steps_in(ClusterStatus& status);
 // Steady, and without a problem.
 bool is_healthy(const ClusterStatus& status);
 
+// Its members serve reads, and refuse writes because the data has moved to another cluster.
+bool is_closed_by_migration(const ClusterStatus& status);
+
 // nullptr: none runs.
 const OperationReport* running_operation(const ClusterStatus& status);
 

@@ -157,6 +157,8 @@ TEST_F(MigrationSources, AClusterOfQuorateStaysClosedUntilAbort) {
     ASSERT_EQ(moved.status, 0) << moved.err;
     EXPECT_NE(source.await_parked().dump().find("a migration"), std::string::npos);
     EXPECT_TRUE(source.command({"status"}).out.starts_with("parked: closed by a migration"));
+    EXPECT_NE(source.command({"restore", "plan"}).err.find("a migration has closed"),
+              std::string::npos);
     EXPECT_FALSE(
         std::holds_alternative<Revision>(source.serving_client()->put("/b", "x", seconds(30))));
 

@@ -18,6 +18,7 @@
 #include "core/consensus/hand_over.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -379,6 +380,8 @@ class MemberHandover {
                  ? "; its data is lost, or is not what this member last ran with, so it "
                    "is stopped. If you have restored all members yourself, start it. If "
                    "the others serve, remove the member with etcdctl, and add it again"
+             : has_migration_mark(now_.own.accused)
+                 ? "; a migration has closed it, so it still refuses writes"
              : facts_.own_serves
                  ? ""
                  : ", and it does not serve; see journalctl --unit " + unit_.name());

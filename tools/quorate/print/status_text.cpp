@@ -398,7 +398,7 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
     if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
     // Its members serve reads, which would look as if all were well.
-    if (status.parked && status.parked->reason == because_of(RuleId::K12))
+    if (is_closed_by_migration(status))
         return verdict + "closed by a migration; it refuses writes\n";
     const char* loss = reaches_no_quorum(status) && status.phase != Phase::quorum_lost
                            ? ", no quorum is reachable"

@@ -50,6 +50,11 @@ class RestoreCommand {
         const auto restores = target->restores("restore");
         if (!restores) return fail(Exit::usage, restores.error());
         if (auto runs = target->check_running(); !runs) return not_running(runs.error());
+        if (const auto status = target->status(); status && is_closed_by_migration(*status))
+            return fail(Exit::refused,
+                        "a migration has closed this cluster, and after a restore both would take "
+                        "writes; restore the new cluster, or first reopen this one: see " +
+                            target->command("status"));
         RestoreCommand command(arguments, *target, **restores, *timeout);
         return (command.*action)();
     }
