@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "adapters/backup/manifest.hpp"
@@ -57,6 +58,7 @@ struct SnapshotArguments {
     std::vector<std::string> names;
     std::string keep;
     bool yes = false;
+    bool is_verbose = false;
     MomentArguments moment;
     Consent give_up;
 };
@@ -66,33 +68,50 @@ std::string render_proof(const Manifest& one, Instant drilled_at) {
     return one.proof ? "hash, drill" : "drill";
 }
 
-// How far the changes after a snapshot reach.
-std::string render_reach(const std::vector<store::Object>& objects, const Manifest& one) {
-    const auto pieces = backup::pieces_of(objects, one);
-    if (pieces.empty()) return "-";
-    return std::to_string(pieces.back().last.value) + " of " + utc_text(pieces.back().complete_at);
-}
-
 std::string render_parent(const Manifest& one) {
     if (one.ancestry.empty()) return "-";
     const Fork& fork = one.ancestry.front();
     return timeline_text(fork.parent.timeline) + " at " + std::to_string(fork.at.value);
 }
 
-std::string render(const std::vector<Manifest>& all, const std::vector<store::Object>& objects) {
-    std::vector<std::vector<std::string>> rows{
-        {"NAME", "TAKEN", "REVISION", "CHANGES UP TO", "KEYS", "DB", "SIZE", "PROVEN", "ENCRYPTED",
-         "SIGNED", "ETCD", "CLUSTER", "ID", "TIMELINE", "PARENT"}};
-    for (const Manifest& one : all)
-        rows.push_back(
-            {one.name, utc_text(one.taken_at), std::to_string(one.content.revision.value),
-             render_reach(objects, one), std::to_string(one.content.keys), render_size(one.db_size),
-             render_size(one.size), render_proof(one, backup::drilled_at(objects, one.name)),
-             one.encrypted ? "age" : "-",
-             one.signer.empty() ? "no" : one.signer.substr(0, 16) + "...", one.origin.etcd_version,
-             one.origin.name, one.origin.lineage.value.substr(0, 8),
-             timeline_text(one.origin.etcd_cluster), render_parent(one)});
-    return render_table(rows);
+std::vector<std::string> row_of(const Manifest& one, const std::vector<store::Object>& objects) {
+    const auto pieces = backup::pieces_of(objects, one);
+    return {one.name,
+            utc_text(pieces.empty() ? one.taken_at : pieces.back().complete_at),
+            render_size(one.size),
+            render_proof(one, backup::drilled_at(objects, one.name)),
+            std::to_string(one.content.revision.value) +
+                (pieces.empty() ? "" : ".." + std::to_string(pieces.back().last.value)),
+            std::to_string(one.content.keys),
+            render_size(one.db_size),
+            one.encrypted ? "age" : "-",
+            one.signer.empty() ? "no" : one.signer.substr(0, 16) + "...",
+            one.origin.etcd_version,
+            render_parent(one)};
+}
+
+// A table for each timeline, in the order of their first snapshots.
+std::string render(const backup::Listed& listed, bool is_verbose) {
+    const Words titles{"NAME", "RESTORES UP TO", "SIZE",   "PROVEN", "REVISIONS", "KEYS",
+                       "DB",   "ENCRYPTED",      "SIGNED", "ETCD",   "PARENT"};
+    constexpr std::size_t brief_columns = 4;
+    Words headings;
+    std::map<std::string, std::vector<Words>> tables;
+    for (const Manifest& one : listed.snapshots) {
+        const std::string heading = "cluster " + one.origin.name + ", id " +
+                                    one.origin.lineage.value.substr(0, 8) + ", timeline " +
+                                    timeline_text(one.origin.etcd_cluster);
+        if (tables.try_emplace(heading, 1, titles).second) headings.push_back(heading);
+        tables[heading].push_back(row_of(one, listed.objects));
+    }
+    std::string text;
+    for (const std::string& heading : headings) {
+        for (Words& row : tables[heading])
+            row.resize(is_verbose ? titles.size() : brief_columns);
+        text += (text.empty() ? "" : "\n") + heading + "\n" + render_table(tables[heading]);
+    }
+    return is_verbose ? text
+                      : text + "For revisions, keys, encryption and signers, add --verbose.\n";
 }
 
 Exit list(const SnapshotArguments& arguments) {
@@ -113,7 +132,7 @@ Exit list(const SnapshotArguments& arguments) {
     } else if (listed->snapshots.empty()) {
         std::cout << "no snapshots found" << std::endl;
     } else {
-        std::cout << render(listed->snapshots, listed->objects) << std::flush;
+        std::cout << render(*listed, arguments.is_verbose) << std::flush;
     }
     return Exit::ok;
 }
@@ -280,9 +299,15 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
             return there ? *there : here(*arguments);
         });
     };
-    const Verb listed = add("list", "lists snapshots with time, revision, size and verification");
+    const Verb listed = add("list", "lists snapshots, and up to when each restores");
     add_output(listed, arguments->output);
-    runs(listed, list, [](const auto& a) { return Words{"list", a.store, "--output", a.output}; });
+    listed.add_flag("-v,--verbose", arguments->is_verbose,
+                    "also show revisions, keys, encryption, signers and parents");
+    runs(listed, list, [](const auto& a) {
+        Words words{"list", a.store, "--output", a.output};
+        if (a.is_verbose) words.push_back("--verbose");
+        return words;
+    });
 
     const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
     got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
