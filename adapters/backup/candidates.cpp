@@ -114,8 +114,13 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
                    " by the key given with --signed-by; check the key, and the rights to write to "
                    "the "
                    "store";
-        case Undecided::Why::several_clusters:
-            return "has backups of several clusters: " + all + choose;
+        case Undecided::Why::several_clusters: {
+            const bool has_fork = std::ranges::any_of(undecided.candidates, [&](std::size_t one) {
+                return !listed.snapshots[one].ancestry.empty();
+            });
+            return "has backups of several clusters: " + all + choose +
+                   (has_fork ? ". A cluster that was restored includes the past before that" : "");
+        }
         case Undecided::Why::new_cluster:
             return "has backups of this cluster and of one that it may have replaced: " + all +
                    choose;

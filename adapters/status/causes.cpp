@@ -73,7 +73,8 @@ std::string step_after(const AgentConfig& config, ExitClass exit) {
     if (exit == ExitClass::bad_arguments) return "correct " + setting;
     const bool may_be_arguments = exit == ExitClass::unknown && !config.extra_arguments.empty();
     return "if it happens again, read " + config.paths.etcd_log.string() +
-           (may_be_arguments ? " and check " + setting : "");
+           (may_be_arguments ? " and check " + setting : "") +
+           "; if the data makes etcd fail on all replicas, restore a backup";
 }
 
 }  // namespace

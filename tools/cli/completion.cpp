@@ -33,6 +33,7 @@ _@() {
         if [[ $lines[1] == *= ]]; then _describe @ choices -S ''; else _describe @ choices; fi
     elif [[ $lines[-1] == :0 ]]; then
         compset -P '--*='
+        compset -P 'file://'
         _files
     fi
 }
@@ -46,8 +47,8 @@ constexpr const char* fish_script = R"(function __@_complete
     set -l lines ($words[1] __complete $words[2..-1] "$current" 2>/dev/null)
     string match --invert ':*' -- $lines
     if test "$lines[-1]" = :0
-        set -l option (string match --regex -- '^--[^=]*=' "$current")
-        for path in (__fish_complete_path (string replace --regex -- '^--[^=]*=' '' "$current"))
+        set -l option (string match --regex -- '^(?:--[^=]*=)?(?:file://)?' "$current")
+        for path in (__fish_complete_path (string sub --start (string length -- "x$option") -- "$current"))
             echo "$option$path"
         end
     end

@@ -150,6 +150,7 @@ class Completion(WithPrograms):
         self.printed("zsh", "-fec", "source <(quorate completion zsh)")
 
     def test_in_zsh(self):
+        self.CASES = {**self.CASES, f"quorate up --from file://{self.here}/my": f"file://{self.here}/my-cluster"}
         self.assert_all_are_completed(self.typed_into(
             ["zsh", "-f"], "bindkey -e; autoload compinit; compinit -u; source <(quorate completion zsh)"))
 

@@ -111,8 +111,13 @@ std::string advice_on_folder(const machine::Layout& layout, const std::string& s
     if (!is_installed(layout) || !folder.starts_with('/') || !failure.where.starts_with(folder) ||
         user == nullptr || ::eaccess(folder.c_str(), W_OK) == 0)
         return {};
-    return ". The user of the service must be able to write there: sudo install -d -o " +
-           as_word(user->pw_name) + " " + as_word(folder);
+    const std::string need = ". The user of the service must be able to write there";
+    const std::string install = ": sudo install -d -o " + as_word(user->pw_name) + " ";
+    std::error_code error;
+    if (!std::filesystem::exists(folder, error) && !error) return need + install + as_word(folder);
+    // That command would give away a folder that others may use, such as /var/backups.
+    return need + "; make a folder for it, and name that as the store" + install +
+           as_word((std::filesystem::path(folder) / "quorate").string());
 }
 
 Exit change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
