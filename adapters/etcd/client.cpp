@@ -6,6 +6,7 @@
 #include "adapters/base/transfer.hpp"
 #include "adapters/etcd/auth_status.hpp"
 #include "adapters/etcd/changes.hpp"
+#include "adapters/etcd/compaction.hpp"
 #include "adapters/etcd/methods.hpp"
 #include "adapters/etcd/peer_http.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
@@ -307,10 +308,7 @@ Answer<Done> Client::arm(MemberId member, AlarmKind kind, Span deadline) {
 }
 
 Answer<Done> Client::compact(Revision at, Span deadline) {
-    pb::CompactionRequest request;
-    request.set_revision(at.value);
-    request.set_physical(true);
-    return done(call(*wire_->link, methods::compact, request, deadline_after(deadline)));
+    return compact_without_loss(*wire_->link, at, deadline_after(deadline));
 }
 
 Answer<Done> Client::defragment(Span deadline) {

@@ -112,7 +112,7 @@ class Client {
     // After an alarm of kind `corrupt` no member changes any key, and all still answer reads [etcd
     // v3.6.11 server/etcdserver/apply/apply.go applierV3Corrupt].
     Answer<Done> arm(MemberId member, AlarmKind kind, Span deadline);
-    Answer<Done> compact(Revision at, Span deadline);  // returns when the pages are free
+    Answer<Done> compact(Revision at, Span deadline);  // as compaction.hpp; waits for free pages
     Answer<Done> defragment(Span deadline);            // blocks the member completely
     // Commits an entry that changes nothing, also while an alarm is raised.
     Answer<Done> commit_no_op(Span deadline);

@@ -15,7 +15,7 @@ etcd_wire = static_library('etcd_wire', etcd_generated,
   dependencies: [light, protobuf])
 
 adapters_etcd = static_library('adapters_etcd',
-  'changes.cpp', 'client.cpp',
+  'changes.cpp', 'client.cpp', 'compaction.cpp',
   'errors.cpp',
   'link.cpp',
   'peer_http.cpp',

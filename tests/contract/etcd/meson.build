@@ -1,5 +1,5 @@
 etcd_tests = executable('etcd_contract',
-  'changes_test.cpp',
+  'changes_test.cpp', 'compaction_test.cpp',
   'client_test.cpp',
   'cluster_test.cpp',
   'errors_test.cpp',
