@@ -5,6 +5,7 @@
 #include <functional>
 #include <thread>
 
+#include "adapters/base/warn.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/record.hpp"
@@ -146,6 +147,12 @@ struct KeyRestorer {
             options.transaction_keys_max = puts.size() / 2;
             return unavailable(std::get<Refused>(answer).text, "etcd");
         }
+        if (is_refused_as(answer, Refusal::not_possible) &&
+            std::get<Refused>(answer).text.find("too large") != std::string::npos)
+            return refused(
+                "is too large for a transaction, which needs more room than a put; raise etcd's "
+                "--max-request-bytes",
+                "key " + without_line_ends(puts.front().key.substr(0, 200)));
         return call_failure(answer);
     }
 };
