@@ -246,6 +246,8 @@ BackupOutcome ContinuousBackup::compare() {
     const auto equal = tail_->prove(*source_.member.client);
     if (!equal) {
         report_.warn(text_of(equal.error()));
+        report_.progress.differing_snapshot = tail_->snapshot().name;
+        report_.progress.differed_at = tail_->reached();
         return BackupOutcome::hash_differs;
     }
     if (!*equal) return BackupOutcome::unfinished;

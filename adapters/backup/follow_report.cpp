@@ -12,6 +12,7 @@
 #include "adapters/json/text.hpp"
 #include "core/explain.hpp"
 #include "core/lifecycles/backup_run.hpp"
+#include "core/rules/backup/results.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -93,6 +94,15 @@ std::string FollowReport::warning_of(const BackupRun& run) {
         return "old snapshots cannot be deleted: " + causes_[BackupTask::prune];
     if (run.retry.drill.failures > 0 && run.drill == DrillStage::unknown)
         return "no drill can begin: " + causes_[BackupTask::find_drill];
+    // The new snapshot follows the member, but the member may be the one that has lost keys.
+    if (!progress.differing_snapshot.empty())
+        return "it differed from etcd and began again; to see whether etcd has lost keys, run "
+               "restore plan with --snapshot " +
+               progress.differing_snapshot + " --revision " +
+               std::to_string(progress.differed_at.value);
+    if (keeps_starting_over(run))
+        return "it needs one snapshot after another, so the states between them may be missing; "
+               "look for a client that compacts the newest revisions or keeps changing users";
     return "";
 }
 

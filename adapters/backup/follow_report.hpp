@@ -26,6 +26,8 @@ struct FollowProgress {
     Instant proven_until;
     Instant drilled_at;
     std::string drill_trouble;
+    std::string differing_snapshot;  // the last one whose changes did not give the member's hash
+    Revision differed_at;
     std::uint64_t waiting_bytes = 0;  // in the spool, while the store does not take them
     std::uint64_t stored_bytes = 0;   // by this run
     Revision written_revision;        // to the store or the spool; 0: no chain is followed

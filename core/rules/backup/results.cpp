@@ -244,6 +244,11 @@ Instant unplanned_snapshot_at(const BackupRun& run) {
            backoff(snapshot_pauses, run.recent_snapshots - snapshots_without_pause);
 }
 
+bool keeps_starting_over(const BackupRun& run) {
+    const Instant next = unplanned_snapshot_at(run);
+    return next != Instant{} && run.facts.now < next + snapshot_pauses.max;
+}
+
 bool stays_unconfirmed(const BackupRun& run) {
     const auto& since = run.chain.unconfirmed_since;
     return since && run.facts.now >= *since + unconfirmed_max;

@@ -14,6 +14,9 @@ void begin_backup_task(BackupRun& run, BackupTask task);
 // twice as long as the one before.
 Instant unplanned_snapshot_at(const BackupRun& run);
 
+// So many of those were needed in the last minutes that they have to wait.
+bool keeps_starting_over(const BackupRun& run);
+
 // The member has not confirmed for half a minute that the chain is complete.
 bool stays_unconfirmed(const BackupRun& run);
 

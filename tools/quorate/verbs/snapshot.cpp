@@ -92,8 +92,8 @@ std::vector<std::string> row_of(const Manifest& one, const std::vector<store::Ob
 
 // A table for each timeline, in the order of their first snapshots.
 std::string render(const backup::Listed& listed, bool is_verbose) {
-    const Words titles{"NAME", "RESTORES UP TO", "SIZE",   "PROVEN", "REVISIONS", "KEYS",
-                       "DB",   "ENCRYPTED",      "SIGNED", "ETCD",   "PARENT"};
+    const Words titles{"NAME", "LAST SAVED", "SIZE",   "PROVEN", "REVISIONS", "KEYS",
+                       "DB",   "ENCRYPTED",  "SIGNED", "ETCD",   "PARENT"};
     constexpr std::size_t brief_columns = 4;
     Words headings;
     std::map<std::string, std::vector<Words>> tables;
@@ -299,7 +299,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
             return there ? *there : here(*arguments);
         });
     };
-    const Verb listed = add("list", "lists snapshots, and up to when each restores");
+    const Verb listed = add("list", "lists the snapshots of each timeline");
     add_output(listed, arguments->output);
     listed.add_flag("-v,--verbose", arguments->is_verbose,
                     "also show revisions, keys, encryption, signers and parents");

@@ -2,6 +2,7 @@
 
 #include "core/explain.hpp"
 #include "core/lifecycles/backup_run.hpp"
+#include "core/rules/backup/results.hpp"
 
 namespace quorate {
 namespace {
@@ -228,6 +229,17 @@ TEST_F(BackupRunRules, UsersThatChangeAllTheTimeGetTheirSnapshotsAfterAPause) {
                   "Q31 Q23 Q46 Q04 Q27 Q33 Q43");
     EXPECT_EQ(after({users_changed}), "Q43");
     EXPECT_EQ(next_pause(), seconds(2));
+}
+
+TEST_F(BackupRunRules, ManyUnplannedSnapshotsAreReportedUntilTheyCease) {
+    follow();
+    for (int snapshot = 0; snapshot < 9; ++snapshot) {
+        ASSERT_FALSE(keeps_starting_over(now));
+        after({users_changed, done, done, done, done, done});
+    }
+    EXPECT_TRUE(keeps_starting_over(now));
+    now.facts.now = now.facts.now + minutes(10);
+    EXPECT_FALSE(keeps_starting_over(now));
 }
 
 struct DueDrill : BackupRunRules {
