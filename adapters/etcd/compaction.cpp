@@ -13,14 +13,15 @@ class RecreatedKeySearch {
     RecreatedKeySearch(Link& link, gpr_timespec until) : link_(link), until_(until) {}
 
     // False also after a failure.
-    bool finds_live_key(Revision at) {
+    bool finds_key(Revision at) {
+        const Revision before{at.value - 1};
+        existed(std::string(1, '\0'), before);  // refused if `at` is compacted, and unsafe to read
         for (std::string end(1, '\0');;) {
             const pb::RangeResponse last = last_keys_before(end, at);
             if (last.kvs().empty()) return false;
             for (auto key = last.kvs().rbegin(); key != last.kvs().rend(); ++key) {
                 if (key->create_revision() != at.value) return false;
-                if (existed(key->key(), Revision{at.value - 1}) && lives_since(key->key(), at))
-                    return true;
+                if (existed(key->key(), before)) return true;
             }
             end = last.kvs(0).key();
             if (end == std::string(1, '\0')) return false;  // as an end, it would mean "none"
@@ -60,11 +61,6 @@ class RecreatedKeySearch {
         return send(request).count() > 0;
     }
 
-    bool lives_since(const std::string& key, Revision created) {
-        const pb::RangeResponse now = read(key, "", Revision{});
-        return !now.kvs().empty() && now.kvs(0).create_revision() == created.value;
-    }
-
     pb::RangeResponse read(const std::string& from, const std::string& end, Revision at) {
         pb::RangeRequest request;
         request.set_key(from);
@@ -98,8 +94,12 @@ class RecreatedKeySearch {
 
 Answer<Done> compact_without_loss(Link& link, Revision at, gpr_timespec until) {
     RecreatedKeySearch search(link, until);
-    while (search.finds_live_key(at))
-        --at.value;
+    constexpr std::int64_t revisions_tried_max = 16;
+    for (std::int64_t tried = 1; search.finds_key(at); ++tried, --at.value)
+        if (tried == revisions_tried_max)
+            return Refused{
+                Refusal::compacted,
+                "etcd could lose keys: each of these revisions deletes keys and puts them again"};
     if (!std::holds_alternative<Done>(search.outcome())) return search.outcome();
     pb::CompactionRequest request;
     request.set_revision(at.value);

@@ -32,19 +32,20 @@ struct RecreatedKeys : testing::Test {
     Client& client = cluster.at(0).client();
 };
 
-TEST_F(RecreatedKeys, KeepTheirRevisionFromBeingCompactedWhileTheyLive) {
+TEST_F(RecreatedKeys, KeepTheirRevisionFromBeingCompacted) {
     EXPECT_EQ(spared_by_compaction(transact(rewrite)), 1) << "the newest revision";
 
     std::string new_keys;
     for (int i = 0; i < 40; ++i)
         new_keys += "put \"\\xff\\xff" + std::to_string(i) + "\" v\n";
+    transact("put a v\n");
     const Revision hidden = transact(rewrite + new_keys);
     transact("put zz later\n");
     EXPECT_EQ(spared_by_compaction(hidden), 1) << "behind pages of new keys";
 
     const Revision superseded = transact(rewrite);
     transact(rewrite);
-    EXPECT_EQ(spared_by_compaction(superseded), 0) << "they were deleted later";
+    EXPECT_EQ(spared_by_compaction(superseded), 1) << "they were deleted later";
     EXPECT_EQ(spared_by_compaction(transact("put zzz v\n")), 0) << "a key that is only new";
     EXPECT_EQ(must(client.get("z/a", patience)), "new");
 
@@ -55,6 +56,14 @@ TEST_F(RecreatedKeys, KeepTheirRevisionFromBeingCompactedWhileTheyLive) {
         spared_by_compaction(transact("del --from-key " + longest + "\nput " + longest + " v\n")),
         1)
         << "other keys are its prefixes";
+}
+
+TEST_F(RecreatedKeys, InEveryRevisionPreventACompaction) {
+    Revision last;
+    for (int i = 0; i < 16; ++i)
+        last = transact(rewrite);
+    EXPECT_TRUE(std::holds_alternative<Refused>(client.compact(last, patience)));
+    EXPECT_LE(must(client.hash(Revision{}, patience)).compact_revision.value, 0);
 }
 
 }  // namespace
