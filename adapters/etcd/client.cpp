@@ -461,6 +461,17 @@ Answer<Span> Client::lease_granted(std::int64_t lease, Span deadline) {
         });
 }
 
+Answer<std::vector<std::int64_t>> Client::leases(Span deadline) {
+    return then<std::vector<std::int64_t>>(
+        call(*wire_->link, methods::lease_leases, {}, deadline_after(deadline)),
+        [](const auto& response) {
+            std::vector<std::int64_t> ids;
+            for (const auto& lease : response.leases())
+                ids.push_back(lease.id());
+            return ids;
+        });
+}
+
 Answer<Done> Client::grant(std::int64_t lease, Span time_to_live, Span deadline) {
     pb::LeaseGrantRequest request;
     request.set_id(lease);

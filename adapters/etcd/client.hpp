@@ -157,6 +157,7 @@ class Client {
 
     // The time to live that the lease was granted with; zero: it has ended.
     Answer<Span> lease_granted(std::int64_t lease, Span deadline);
+    Answer<std::vector<std::int64_t>> leases(Span deadline);  // the ids that this member knows
     Answer<Done> grant(std::int64_t lease, Span time_to_live, Span deadline);
     Answer<Done> renew(std::int64_t lease, Span deadline);  // has its full time again
 

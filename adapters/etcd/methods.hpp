@@ -54,6 +54,8 @@ inline constexpr Method<pb::LeaseGrantRequest, pb::LeaseGrantResponse> lease_gra
     "/etcdserverpb.Lease/LeaseGrant"};
 inline constexpr Method<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse> lease_time_to_live{
     "/etcdserverpb.Lease/LeaseTimeToLive"};
+inline constexpr Method<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse> lease_leases{
+    "/etcdserverpb.Lease/LeaseLeases"};
 inline constexpr Method<pb::AuthStatusRequest, pb::AuthStatusResponse> auth_status{
     "/etcdserverpb.Auth/AuthStatus"};
 inline constexpr Method<pb::AuthUserRequest, pb::AuthenticateResponse> authenticate{

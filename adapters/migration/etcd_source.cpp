@@ -48,7 +48,6 @@ class EtcdSource final : public Source {
         auto users = revisions::read_users(to);
         if (!users) return tl::unexpected(users.error());
         users_ = std::move(*users);
-        leases_.clear();
         last_ = {};
         return reached_ = content->revision;
     }
@@ -71,7 +70,7 @@ class EtcdSource final : public Source {
                     name_);
             reached_ = change->revision;
             last_.add(*change);
-            if (change->lease != 0 && leases_.insert(change->lease).second) {
+            if (change->lease != 0 && !news.leases.contains(change->lease)) {
                 const auto granted = client_->lease_granted(change->lease, source_deadline);
                 const auto* time = std::get_if<Span>(&granted);
                 // The copy is begun again, since this call has passed some changes.
@@ -98,6 +97,22 @@ class EtcdSource final : public Source {
         if (in_use_ && !users_are_surely_the_same())
             if (auto same = compare_users(); !same) return tl::unexpected(same.error());
         return revision_while_closed();
+    }
+
+    Result<revisions::LeaseTimes> leases_except(const std::set<std::int64_t>& known) override {
+        constexpr std::size_t leases_max = 1000;  // each lengthens the stop of writes
+        const auto listed = client_->leases(source_deadline);
+        const auto* ids = std::get_if<std::vector<std::int64_t>>(&listed);
+        if (ids == nullptr) return failure_of(listed, name_);
+        revisions::LeaseTimes others;
+        for (const std::int64_t id : *ids) {
+            if (known.contains(id) || others.size() == leases_max) continue;
+            const auto granted = client_->lease_granted(id, source_deadline);
+            const auto* time = std::get_if<Span>(&granted);
+            if (time == nullptr) return failure_of(granted, name_);
+            if (time->us > 0) others[id] = *time;
+        }
+        return others;
     }
 
     Result<std::vector<Loss>> losses() override {
@@ -174,7 +189,6 @@ class EtcdSource final : public Source {
     Revision reached_;
     revisions::Users users_;  // of the copy
     revisions::LastRevision last_;
-    std::set<std::int64_t> leases_;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/bbolt.hpp"
+#include "adapters/migration/survey.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -126,9 +127,12 @@ Result<bool> Repeater::write(etcd::Client& target, const std::vector<etcd::Chang
 }
 
 Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
-    for (const auto& [lease, time] : news.leases)
-        if (auto granted = grant(target, lease, time); !granted)
-            return tl::unexpected(granted.error());
+    for (const auto& [lease, time] : news.leases) {
+        const Span known = leases_[lease].time;
+        if (known == Span{}) QUORATE_TRY(grant(target, lease, time));
+        // A client has granted the id again. A source gives `short_lease` for one that has ended.
+        if (known != Span{} && known != time && time != short_lease) return false;
+    }
     std::vector<etcd::Change> revision;
     auto change = std::find_if(news.changes.begin(), news.changes.end(),
                                [&](const auto& one) { return one.revision > reached_; });
@@ -160,6 +164,22 @@ void Repeater::renew_leases(etcd::Client& target) {
     leases_checked_ = clock::since_boot();
     for (auto& [id, lease] : leases_)
         if (lease.keys != 0) renew_if_due(target, id, lease);
+}
+
+std::set<std::int64_t> Repeater::leases_with_keys() const {
+    std::set<std::int64_t> ids;
+    for (const auto& [id, lease] : leases_)
+        if (lease.keys != 0) ids.insert(id);
+    return ids;
+}
+
+Result<void> Repeater::add_leases(etcd::Client& target, const revisions::LeaseTimes& leases) {
+    for (const auto& [id, time] : leases) {
+        if (!std::holds_alternative<Done>(target.renew(id, call_deadline)))
+            QUORATE_TRY(grant(target, id, time));
+        if (clock::since_boot() >= leases_checked_ + milliseconds(250)) renew_leases(target);
+    }
+    return {};
 }
 
 Result<void> Repeater::compare(etcd::Client& target) {

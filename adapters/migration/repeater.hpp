@@ -27,13 +27,17 @@ class Repeater {
 
     // Refused: the new etcd made another revision, because a client writes to it or a lease ended
     // there. Then its numbers differ from the source's: begin again with a new copy.
-    // False: a change is larger than etcd accepts from a client, so only a new copy can bring it.
+    // False: no request can repeat a change, or a lease has another time; a new copy brings these.
     // Unavailable: call it again with the same news, through any member.
     Result<bool> repeat(etcd::Client& target, const News& news);
 
     // Leases must not end in the new etcd, since that would be a revision of its own. Call it every
     // few seconds.
     void renew_leases(etcd::Client& target);
+
+    std::set<std::int64_t> leases_with_keys() const;
+    // Gives each of these its full time, and grants those that the new etcd lacks.
+    Result<void> add_leases(etcd::Client& target, const revisions::LeaseTimes& leases);
 
     // Compares what was read from the source with the content of the new etcd, by its own hash.
     // That reads the whole store, which takes too long while writes are stopped. So after one equal

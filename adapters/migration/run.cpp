@@ -89,7 +89,7 @@ class RealMigration final : public MigrationPorts {
             case MigrationTask::follow:
                 return target_.follow(*QUORATE_TRY(source_()));
             case MigrationTask::compare:
-                return target_.compare();
+                return target_.compare(*QUORATE_TRY(source_()));
             case MigrationTask::close:
                 return revision_by([](Source& source) { return source.close(); });
             case MigrationTask::check_fence:

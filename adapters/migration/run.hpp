@@ -23,7 +23,7 @@ class MigrationTarget {
     virtual Result<Ended> check_empty() = 0;
     virtual Result<Ended> copy(Source& source) = 0;
     virtual Result<Ended> follow(Source& source) = 0;
-    virtual Result<Ended> compare() = 0;
+    virtual Result<Ended> compare(Source& source) = 0;
     virtual Result<Ended> make_empty() = 0;
     virtual Result<Ended> hand_over() = 0;
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,7 @@ inline constexpr const char* unused_revision_key = "quorate-unused-revision";
 
 struct News {
     std::vector<etcd::Change> changes;  // whole revisions, in order; none is missing
-    revisions::LeaseTimes leases;       // that these changes name for the first time
+    revisions::LeaseTimes leases;       // that these changes name
 };
 
 class Source {
@@ -59,6 +60,11 @@ class Source {
     virtual Result<bool> is_closed() = 0;
     // Whether it is the running etcd with this id. Unavailable: that is not known.
     virtual Result<bool> is_cluster(ClusterId) { return false; }
+
+    // At most a thousand of its other leases. No change shows a lease that has no key.
+    virtual Result<revisions::LeaseTimes> leases_except(const std::set<std::int64_t>&) {
+        return {};
+    }
 
     // What it holds now that no copy has. Ask again after close(), which does not stop such writes.
     virtual Result<std::vector<Loss>> losses() { return {}; }

@@ -149,7 +149,7 @@ class StagedBeginning final : public migration::MigrationTarget {
         return Ended{{TaskOutcome::done, state_.revision}};
     }
 
-    Result<Ended> compare() override {
+    Result<Ended> compare(migration::Source&) override {
         const auto survey = QUORATE_TRY(migration::survey(staging_->snapshot()));
         if (survey.content.revision != state_.revision)
             return refused("differs from the old store", staging_->snapshot());

@@ -244,6 +244,36 @@ TEST_F(Follower, ALeaseOfAnEtcdMayBeUsedBeforeTheCopyAndAfterIt) {
     must(repeater->compare(etcd.client()));
 }
 
+struct FollowerOfLeases : Follower {
+    void SetUp() override {
+        grant(7, hours(1));
+        source = etcd_source(std::shared_ptr<etcd::Client>(&client, [](etcd::Client*) {}), "old");
+        begin();
+    }
+    void grant(std::int64_t id, Span time) {
+        etcd::test::must(client.grant(id, time, etcd::test::patience));
+    }
+
+    etcd::test::Cluster old{{.size = 1, .wire = etcd::test::Wire::plain, .arguments = {}}};
+    etcd::Client& client = old.at(0).client();
+};
+
+TEST_F(FollowerOfLeases, GetsThoseWithoutKeysFromAClosedSource) {
+    grant(8, hours(2));
+    must(source->close());
+    must(repeater->add_leases(etcd.client(),
+                              must(source->leases_except(repeater->leases_with_keys()))));
+    EXPECT_EQ(etcd::test::must(etcd.client().lease_granted(8, etcd::test::patience)), hours(2));
+}
+
+TEST_F(FollowerOfLeases, NeedsANewCopyWhenAnIdHasAnotherTime) {
+    const std::string url = old.at(0).endpoint().client_url;
+    ASSERT_EQ(test::run({"etcdctl", "--endpoints", url, "lease", "revoke", "7"}).status, 0);
+    grant(7, hours(2));
+    ASSERT_EQ(test::run({"etcdctl", "--endpoints", url, "put", "a", "v", "--lease=7"}).status, 0);
+    EXPECT_FALSE(must(repeater->repeat(etcd.client(), must(source->news(seconds(1))))));
+}
+
 struct EtcdInUseTest : testing::Test {
     void etcdctl(const std::string& words) {
         const test::Ran ran = test::run({"sh", "-c", "etcdctl --endpoints " + url + " " + words});

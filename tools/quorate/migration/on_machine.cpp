@@ -125,7 +125,9 @@ class RunningCluster final : public migration::MigrationTarget {
         const Instant began = clock::since_boot();
         if (!QUORATE_TRY(on_leader<bool>([&] { return repeater_->repeat(*leader_, *news); })))
             return Ended{{TaskOutcome::needs_copy},
-                         source.name() + ": has a change that is too large for one request"};
+                         source.name() +
+                             ": has a change that no single request can repeat, such as a deletion "
+                             "of more than 128 keys"};
         const Span took = clock::since_boot() - began;
         if (state_.phase == MigrationPhase::following) {
             repeater_->renew_leases(*leader_);
@@ -134,7 +136,16 @@ class RunningCluster final : public migration::MigrationTarget {
         return Ended{{TaskOutcome::done, state_.revision, took}};
     }
 
-    Result<Ended> compare() override {
+    Result<Ended> compare(migration::Source& source) override {
+        if (state_.phase == MigrationPhase::closing) {
+            Result<revisions::LeaseTimes> without_keys;
+            during([&, known = repeater_->leases_with_keys()] {
+                without_keys = source.leases_except(known);
+            });
+            if (!without_keys) return tl::unexpected(without_keys.error());
+            QUORATE_TRY(
+                on_leader<void>([&] { return repeater_->add_leases(*leader_, *without_keys); }));
+        }
         QUORATE_TRY(on_leader<void>([&] { return repeater_->compare(*leader_); }));
         return Ended{};
     }
