@@ -140,7 +140,9 @@ Result<void> must_be_home(const machine::Layout& layout) {
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
         return refused(
             "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
-                " (from a backup: add --from STORE), or specify another directory with --dir",
+                " (from a backup: add --from STORE), or specify another directory with --dir" +
+                (installed_dir().empty() ? "; for an etcd that systemd runs, see quorate adopt plan"
+                                         : hint_at_server(layout)),
             layout.root());
     return {};
 }

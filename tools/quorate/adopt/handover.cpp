@@ -22,6 +22,7 @@
 #include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/server/start.hpp"
 
 namespace quorate::cli {
@@ -408,7 +409,18 @@ class MemberHandover {
         return forget_service();
     }
 
+    // The other agents need a moment to count the last server, and status is what a person runs
+    // next.
+    void await_settling() const {
+        const auto cluster = machine_remote(layout_);
+        Polling(seconds(10), milliseconds(500)).until([&] {
+            const auto status = cluster->status();
+            return !status || is_healthy(*status);
+        });
+    }
+
     Exit report_adoption(const std::string& name) const {
+        if (!is_adopting(record_)) await_settling();
         std::cout << name << " is adopted: " << adoption_progress(*record_) << ". "
                   << (is_adopting(record_) ? "Quorate replaces no member until all are."
                                            : "Quorate looks after the cluster; see quorate status.")

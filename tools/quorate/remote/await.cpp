@@ -92,6 +92,9 @@ void Progress::show_problems(const ClusterStatus& status) {
         if (one.topic == Topic::agent && one.replica && status.desired &&
             !desired_of(status).includes(*one.replica))
             continue;
+        // Each start of a member looks like a problem for a few seconds.
+        const bool is_young = one.since != Instant{} && clock::wall() < one.since + seconds(10);
+        if (is_young && (one.topic == Topic::member || one.topic == Topic::replica)) continue;
         const std::string line = "waiting: " + agent::headline_of(one) +
                                  (one.topic == Topic::work ? "; Quorate " + one.doing : "");
         if (!shown_.insert(line).second) continue;

@@ -169,7 +169,8 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
               << survey.leases << (survey.leases == 1 ? " lease\n" : " leases\n");
     std::cout << render_table({
         {"writes", std::to_string(std::lround(trial.writes_a_second)) + " per second"},
-        {"clients", render_names(trial.clients)},
+        {"clients", trial.clients.empty() ? "none known; only SQL databases list theirs"
+                                          : render_names(trial.clients)},
         {"API servers", render_names(trial.names.api_servers)},
         {"quota", capacity.quota ? render_size(*capacity.quota) : "no limit"},
         {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +

@@ -43,7 +43,7 @@ Exit scale(const ScaleArguments& arguments) {
     if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
         return fail(Exit::usage, machine.error());
     if (auto machine = must_not_be_a_server(
-            layout, "add one with quorate token create, or run quorate server remove");
+            layout, "for more servers run quorate token create, for fewer quorate server remove");
         !machine)
         return fail(Exit::usage, machine.error());
     if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
