@@ -163,9 +163,13 @@ bool is_steady(const Known& known, const ClusterStatus& status, const ClusterVie
     const auto is_busy = [](const AgentStatus& one) {
         return one.view.repair != ChangePhase::idle;
     };
+    // Members that slept through a restore serve for a moment beside the restored one.
+    const auto is_listed = [&](const MemberReport& member) {
+        return std::ranges::count(view.members, member.member_id, &MemberReport::member_id) > 0;
+    };
     const auto is_settled = [&](const MemberReport& member) {
         return member.role == Role::voter && member.ready && !is_surplus(member.ordinal) &&
-               member.agent && member.agent->stop_waits_for.empty();
+               member.agent && member.agent->stop_waits_for.empty() && is_listed(member);
     };
     return std::ranges::none_of(known.agents, is_surplus) && view.learners == 0 &&
            view.voters == desired && std::ranges::none_of(answers, is_busy) &&

@@ -25,6 +25,12 @@ TEST(Merge, AllVotersReadyIsSteady) {
     EXPECT_EQ(status.members[2].agent->pid, 1'002);
 }
 
+TEST(Merge, AMemberOfAnotherClusterIsNotSteady) {
+    auto reported = answers(3);
+    reported[2].self.member_id = MemberId{0xbad};
+    EXPECT_NE(merge(desired(3), reported).phase, Phase::steady);
+}
+
 TEST(Merge, ASteadyClusterWithAProblemIsNotHealthy) {
     ClusterStatus status = merge(desired(3), answers(3));
     EXPECT_TRUE(has_come({"healthy", {}}, status));
