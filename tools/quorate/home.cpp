@@ -184,9 +184,11 @@ Result<void> must_not_be_a_server(const machine::Layout& layout, const std::stri
 Result<void> must_not_be_adopted(const machine::Layout& layout) {
     std::error_code unreadable;
     if (!std::filesystem::exists(layout.adopted_members(), unreadable)) return {};
-    return refused("is the directory of an adopted member; start it with " + start_command(layout) +
-                       ", or give it back with quorate adopt undo",
-                   layout.root());
+    return refused(
+        "is the directory of an adopted member; to take Quorate off it, run quorate adopt undo; to "
+        "start it, " +
+            start_command(layout),
+        layout.root());
 }
 
 std::string start_command(const machine::Layout& layout) {

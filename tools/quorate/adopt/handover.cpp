@@ -382,7 +382,9 @@ class MemberHandover {
                    "is stopped. If you have restored all members yourself, start it. If "
                    "the others serve, remove the member with etcdctl, and add it again"
              : has_migration_mark(now_.own.accused)
-                 ? "; a migration has closed it, so it still refuses writes"
+                 ? "; a migration has closed it, so it still refuses writes. If it is no longer "
+                   "needed: systemctl disable --now " +
+                       unit_.name()
              : facts_.own_serves
                  ? ""
                  : ", and it does not serve; see journalctl --unit " + unit_.name());

@@ -24,7 +24,7 @@ Result<void> await_start(const Remote& target, Span timeout) {
     const Result<void> runs = target.check_running();
     if (runs || runs.error().kind == FailureKind::refused || !target.prompt().is_on_server)
         return runs;
-    std::cerr << "waiting: " << text_of(runs.error()) << std::endl;
+    std::cerr << "waiting: this server has not started yet" << std::endl;
     Polling(timeout, milliseconds(200)).until([&] { return target.check_running().has_value(); });
     return target.check_running();
 }
