@@ -28,7 +28,8 @@ struct RollingRestart : Lifecycle {
         words.insert(words.begin(), quorate_binary());
         words.insert(words.end(), {"--dir", cluster().layout().root()});
         Process command(words, scratch / "command.log");
-        cluster().await("the request", [&] { return operation().id != before; });
+        if (!eventually([&] { return operation().id != before; }))
+            throw std::runtime_error("no request came: " + text_of(scratch / "command.log"));
         return command;
     }
     Operation operation() { return cluster().record().operation.value_or(Operation()); }
@@ -60,15 +61,16 @@ struct RollingRestart : Lifecycle {
         return count;
     }
     // An etcd program that runs this shell code first, unless it is asked for its version.
-    std::string etcd_after(const std::string& code) {
-        const std::filesystem::path script = scratch / "etcd";
+    std::string etcd_after(const std::string& code, const std::string& name = "etcd") {
+        const std::filesystem::path script = scratch / name;
         std::ofstream(script) << "#!/bin/sh\nif [ $1 != --version ]; then\n"
                               << code << "\nfi\nexec " << cluster().etcd().string() << " \"$@\"\n";
         std::filesystem::permissions(script, std::filesystem::perms::owner_all);
         return script;
     }
     std::string marked_etcd(int mark = 77) {
-        return etcd_after("set -- \"$@\" --max-wals=" + std::to_string(mark));
+        return etcd_after("set -- \"$@\" --max-wals=" + std::to_string(mark),
+                          "etcd-" + std::to_string(mark));
     }
     static bool says(const std::string& text, const std::string& part) {
         return text.find(part) != std::string::npos;
