@@ -184,11 +184,10 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
     if (later == changes.end()) return FoundState{*state};
     // Changes carry no time of their own, only that of the piece.
     if (later->at <= time + saving_delay)
-        return FoundState{*state,
-                          "the changes that were saved at " + utc_text(later->at) +
-                              " are left out, although some may be from before " + utc_text(time) +
-                              "; to include all of them, also the later ones, use --revision " +
-                              std::to_string(later->until.value)};
+        return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +
+                                      " are left out, although some may be older than --at; to "
+                                      "include all of them, also the later ones, use --revision " +
+                                      std::to_string(later->until.value)};
     if (time < complete_at + usual_delay) return FoundState{*state};
     return FoundState{*state, "this is the state as of " + utc_text(complete_at) +
                                   "; the next restore point is " + utc_text(later->at)};

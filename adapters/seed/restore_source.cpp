@@ -329,7 +329,8 @@ Result<void> check_new_cluster_beside(const std::string& place, const std::strin
             ", and this cluster would begin empty; " + next_step +
             (is_encrypted ? ". The backup is encrypted, so a restore also needs the file "
                             "of its private key: --identity, or in the chart "
-                            "quorate.beginFrom.identity"
+                            "quorate.beginFrom.identity. To keep the key out of Kubernetes, first "
+                            "set only the store, then use kubectl quorate restore plan --identity"
                           : ""),
         place);
 }

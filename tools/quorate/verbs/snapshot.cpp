@@ -110,8 +110,10 @@ std::string render(const backup::Listed& listed, bool is_verbose) {
             row.resize(is_verbose ? titles.size() : brief_columns);
         text += (text.empty() ? "" : "\n") + heading + "\n" + render_table(tables[heading]);
     }
-    return is_verbose ? text
-                      : text + "For revisions, keys, encryption and signers, add --verbose.\n";
+    return is_verbose
+               ? text
+               : text +
+                     "LAST SAVED includes the changes after a snapshot. For more, add --verbose.\n";
 }
 
 Exit list(const SnapshotArguments& arguments) {
