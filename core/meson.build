@@ -20,8 +20,8 @@ core_rules = static_library('core_rules',
   'rules/backup/deletion.cpp', 'rules/backup/choice.cpp', 'rules/backup/retention.cpp',
   'rules/backup/health.cpp', 'rules/backup/partial_restore.cpp', 'rules/backup/authentication.cpp',
   'rules/backup/results.cpp', 'rules/backup/salvage_ranking.cpp',
-  'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/handover.cpp',
-  'rules/takeover.cpp', 'rules/membership_repair.cpp',
+  'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/server_adoption.cpp',
+  'rules/pod_adoption.cpp', 'rules/membership_repair.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',
@@ -42,7 +42,7 @@ consensus_args = gcc ? ['-Wno-maybe-uninitialized'] : []
 # Stands beside the lifecycles: it takes the place of a host's store, and they do not know of it.
 core_consensus = static_library('core_consensus',
   'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
-  'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/hand_over.cpp', 'consensus/give_up.cpp',
+  'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/set_claim.cpp', 'consensus/give_up.cpp',
   include_directories: root, link_with: core_rules, override_options: in_eights, cpp_args: consensus_args,
   dependencies: pure)
 

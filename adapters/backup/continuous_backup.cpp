@@ -35,7 +35,7 @@ std::string chain_text(const TailWriter& tail, const char* before_revision) {
 }  // namespace
 
 ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool& spool,
-                                   Drill& drill, FollowReport& report,
+                                   Drill& drill, RunReporter& report,
                                    const volatile std::sig_atomic_t& stop_requested)
     : options_(std::move(options)),
       spool_(spool),
@@ -265,7 +265,7 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
     tail_ = std::move(tail);
     stored_ = tail_->written();
     const Manifest& snapshot = tail_->snapshot();
-    FollowProgress& progress = report_.progress;
+    RunProgress& progress = report_.progress;
     progress.snapshot = snapshot.name;
     progress.snapshot_at = snapshot.taken_at;
     progress.snapshot_bytes = snapshot.size;

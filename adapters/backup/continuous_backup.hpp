@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "adapters/backup/drill.hpp"
-#include "adapters/backup/follow_report.hpp"
 #include "adapters/backup/member.hpp"
 #include "adapters/backup/retention.hpp"
+#include "adapters/backup/run_reporter.hpp"
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/spool.hpp"
 #include "adapters/backup/store_task.hpp"
@@ -36,7 +36,7 @@ class ContinuousBackup final : public BackupPorts {
   public:
     // The references outlive this object. A signal handler may set `stop_requested`.
     ContinuousBackup(ContinuousBackupOptions options, const Spool& spool, Drill& drill,
-                     FollowReport& report, const volatile std::sig_atomic_t& stop_requested);
+                     RunReporter& report, const volatile std::sig_atomic_t& stop_requested);
 
     // Returns after a request to stop.
     void back_up();
@@ -85,7 +85,7 @@ class ContinuousBackup final : public BackupPorts {
     const ContinuousBackupOptions options_;
     const Spool& spool_;
     Drill& drill_;
-    FollowReport& report_;
+    RunReporter& report_;
     const volatile std::sig_atomic_t& stop_requested_;
     const std::optional<Position> former_;  // where the run before this one ended
 

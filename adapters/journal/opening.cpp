@@ -343,8 +343,8 @@ Result<void> cut_tail(Store& store, EventSeq seq) {
     return {};
 }
 
-Result<std::unique_ptr<Journal>> take_over(std::unique_ptr<Store> store, Options options,
-                                           const Verdict& verdict) {
+Result<std::unique_ptr<Journal>> claim_journal(std::unique_ptr<Store> store, Options options,
+                                               const Verdict& verdict) {
     Result<void> ready;
     if (verdict.condition == Condition::fresh) ready = write_identity(*store, options.owner);
     if (verdict.cut) ready = cut_tail(*store, *verdict.cut);
@@ -362,7 +362,7 @@ Result<std::unique_ptr<Journal>> start_anew(Options options, Journal::Extent ext
     Verdict verdict;
     verdict.condition = Condition::fresh;
     if (extent.last != EventSeq{0}) verdict.extent = extent;
-    return take_over(std::move(attempt.store), std::move(options), verdict);
+    return claim_journal(std::move(attempt.store), std::move(options), verdict);
 }
 class View final : public Source {
   public:
@@ -432,7 +432,7 @@ Result<Opened> open(Options options, Instant now) {
     opened.what = verdict.what;
     Result<std::unique_ptr<Journal>> journal;
     if (is_usable(verdict.condition)) {
-        journal = take_over(std::move(found.store), std::move(options), verdict);
+        journal = claim_journal(std::move(found.store), std::move(options), verdict);
     } else {
         found.store.reset();
         const auto target = QUORATE_TRY(set_aside(options.path, name_of(verdict.condition), now));

@@ -15,9 +15,9 @@
 
 namespace quorate::servers {
 
-// The size of all shared files together. A message holds them once, and a letter eight messages.
+// The size of all shared files together. A message holds them once, and a batch eight messages.
 inline constexpr std::size_t shared_files_size_max = 48 << 10;
-inline constexpr std::size_t letter_messages_max = 8;
+inline constexpr std::size_t batch_messages_max = 8;
 inline constexpr std::size_t packet_size_max = 512 << 10;
 
 // Such as "b and c"; a replica that is not listed is named by its ordinal.
@@ -47,7 +47,7 @@ std::string advertised_client_url(const machine::Layout& layout, Ordinal self);
 
 // Anybody may post to the first path, and only a server of the cluster to the others.
 inline constexpr std::string_view join_path = "/join";  // a Proven Hello or JoinRequest
-inline constexpr std::string_view letter_path = "/letter";
+inline constexpr std::string_view batch_path = "/messages";
 inline constexpr std::string_view ping_path = "/ping";
 // Takes the address of a machine that asks to join. Answers with the first of its ports that is
 // closed for that server, in decimal, or with nothing.

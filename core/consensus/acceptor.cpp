@@ -54,14 +54,14 @@ bool is_quorum(const AcceptorSet& agreeing, const Proposal& proposal) {
 }
 
 GrowthCounts growth_of(const Proposal& proposal) {
-    return {proposal.rank.takeovers, proposal.reconfigurations, proposal.state.admissions};
+    return {proposal.rank.give_ups, proposal.reconfigurations, proposal.state.admissions};
 }
 
 // No acceptor is added without the only one, and no server is admitted without the only one.
 bool is_from_before_others_joined(const Proposal& proposal, const GrowthCounts& other) {
     const bool has_one_acceptor = proposal.acceptors.size() == 1 && proposal.former.empty();
     const bool has_one_server = proposal.state.servers.size() == 1;
-    return has_one_acceptor && proposal.rank.takeovers == other.takeovers &&
+    return has_one_acceptor && proposal.rank.give_ups == other.give_ups &&
            (proposal.reconfigurations < other.reconfigurations ||
             (has_one_server && proposal.state.admissions < other.admissions));
 }

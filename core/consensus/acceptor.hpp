@@ -32,7 +32,7 @@ bool is_quorum(const AcceptorSet& agreeing, const Proposal& proposal);
 
 // Counters that no proposal lowers.
 struct GrowthCounts {
-    std::uint64_t takeovers = 0;
+    std::uint64_t give_ups = 0;
     std::uint64_t reconfigurations = 0;
     std::uint64_t admissions = 0;
 };

@@ -1,7 +1,7 @@
 #include "core/consensus/change.hpp"
 
-#include "core/consensus/hand_over.hpp"
 #include "core/consensus/roster.hpp"
+#include "core/consensus/set_claim.hpp"
 
 namespace quorate::consensus {
 namespace {
@@ -49,7 +49,7 @@ struct Apply {
         state.desired = set.desired;
         return std::nullopt;
     }
-    std::optional<Refused> operator()(const TakeOver&) const {
+    std::optional<Refused> operator()(const GiveUpAcceptors&) const {
         return Refused{Refusal::precondition, "a majority of the agents answers"};
     }
     std::optional<Refused> operator()(const AdmitServer& server) const {
@@ -59,8 +59,8 @@ struct Apply {
         if (is_adopting(state.record)) return not_while_adopting();
         return remove(server, state);
     }
-    std::optional<Refused> operator()(const HandOver& change) const {
-        return hand_over(change, asker, state);
+    std::optional<Refused> operator()(const SetClaim& change) const {
+        return set_claim(change, asker, state);
     }
     std::optional<Refused> operator()(const CancelRemovals&) const {
         for (const auto& [replica, server] : state.servers)

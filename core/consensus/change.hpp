@@ -25,7 +25,7 @@ struct SetDesired {
 // A person vouches that the acceptors of these replicas are lost for good, and the others go on
 // without them. Writes that only the lost ones had are gone. It is refused unless `lost` is exactly
 // the acceptors that are silent, and the others are no quorum.
-struct TakeOver {
+struct GiveUpAcceptors {
     std::vector<Ordinal> lost;  // sorted
 };
 
@@ -47,8 +47,8 @@ struct WriteFiles {
     SharedFiles files;
 };
 
-// Sets the claim of a member to `adopting`, `returning` or `foreign` (hand_over.hpp).
-struct HandOver {
+// Sets the claim of a member to `adopting`, `returning` or `foreign` (set_claim.hpp).
+struct SetClaim {
     VolumeClaim claim = VolumeClaim::adopting;
     Ordinal replica;
     std::string name;
@@ -57,8 +57,8 @@ struct HandOver {
 };
 
 using Change =
-    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired, TakeOver,
-                 AdmitServer, RemoveServer, CancelRemovals, WriteFiles, HandOver>;
+    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
+                 GiveUpAcceptors, AdmitServer, RemoveServer, CancelRemovals, WriteFiles, SetClaim>;
 
 struct Asker {
     Ordinal replica;

@@ -14,12 +14,12 @@ bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
     const Proposal& accepted = *own.acceptor->accepted;
     return accepted.acceptors == AcceptorSet{own.acceptor->name} &&
            is_from_before_others_joined(
-               accepted, {from.takeovers, from.reconfigurations, from.server.admission});
+               accepted, {from.give_ups, from.reconfigurations, from.server.admission});
 }
 
 bool is_split_from(const Greeting& from, const OwnSide& own) {
     return own.stands_alone &&
-           (from.takeovers > own.takeovers || went_back_to_being_alone(from, own));
+           (from.give_ups > own.give_ups || went_back_to_being_alone(from, own));
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ Span Contacts::silence_of(Ordinal replica, Instant now) const {
 Reception Contacts::meet(const Greeting& from, const std::string& seen_at, const OwnSide& own,
                          Instant now) {
     if (is_split_from(from, own)) return Reception::split;
-    if (own.state != nullptr && from.takeovers <= own.takeovers &&
+    if (own.state != nullptr && from.give_ups <= own.give_ups &&
         was_removed(*own.state, from.server))
         return Reception::removed;
     const Ordinal replica = from.server.replica;
@@ -84,7 +84,7 @@ void Contacts::forget_unlisted(const SharedState& state, Instant now) {
 }
 
 bool removal_counts(const Greeting& by, const OwnSide& own) {
-    return by.takeovers >= own.takeovers && !is_split_from(by, own);
+    return by.give_ups >= own.give_ups && !is_split_from(by, own);
 }
 
 }  // namespace quorate::consensus

@@ -18,9 +18,9 @@ using Addresses = SmallMap<Ordinal, std::string>;  // IP addresses
 // It comes with everything that a server sends to another.
 struct Greeting {
     ServerName server;
-    std::uint64_t boot = 0;       // random for each life of its process
-    std::uint64_t takeovers = 0;  // of the proposal that it has accepted
-    std::string address;          // at which it wants to be reached; empty: where this comes from
+    std::uint64_t boot = 0;      // random for each life of its process
+    std::uint64_t give_ups = 0;  // of the proposal that it has accepted
+    std::string address;         // at which it wants to be reached; empty: where this comes from
     std::uint64_t reconfigurations = 0;  // of the proposal that it has accepted
 };
 
@@ -35,7 +35,7 @@ enum class Reception : std::uint8_t {
 // The state of the server that receives a greeting.
 struct OwnSide {
     const SharedState* state = nullptr;  // Participant::state()
-    std::uint64_t takeovers = 0;
+    std::uint64_t give_ups = 0;
     // It has a quorum without the sender's side, or had one when they first met. Its etcd may have
     // acknowledged writes that the other side lacks, so only a person can choose.
     bool stands_alone = false;

@@ -1,6 +1,6 @@
 // Whether a person may give up the servers that are missing. If those still run, they may have a
-// majority among themselves, and the change TakeOver would split the cluster. The participant knows
-// only that they are silent, so the command also looks for signs of life.
+// majority among themselves, and the change GiveUpAcceptors would split the cluster. The
+// participant knows only that they are silent, so the command also looks for signs of life.
 #pragma once
 
 #include <optional>

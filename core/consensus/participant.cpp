@@ -198,8 +198,9 @@ bool Participant::upkeep_is_due() const {
 bool Participant::step() {
     if (!round_) {
         if (requests_.empty() || now_ < begin_at_) return false;
-        // Agents of a minority would only overtake each other's rounds, and that of a takeover.
-        if (!quorum_is_in_reach() && !std::holds_alternative<TakeOver>(requests_.front().change)) {
+        // Agents of a minority would only overtake each other's rounds, and that of a give-up.
+        if (!quorum_is_in_reach() &&
+            !std::holds_alternative<GiveUpAcceptors>(requests_.front().change)) {
             give_up(no_quorum);
             return true;
         }
@@ -229,9 +230,9 @@ bool Participant::end_prepare() {
         return true;
     }
     if (now_ < round.ends_at) return false;
-    const auto* takeover = std::get_if<TakeOver>(&requests_.front().change);
-    if (takeover != nullptr && round.highest)
-        propose_takeover(*takeover);
+    const auto* give_up = std::get_if<GiveUpAcceptors>(&requests_.front().change);
+    if (give_up != nullptr && round.highest)
+        propose_give_up(*give_up);
     else
         give_up(no_quorum);
     return true;
@@ -278,13 +279,13 @@ bool Participant::propose_change() {
     return true;
 }
 
-void Participant::propose_takeover(const TakeOver& takeover) {
+void Participant::propose_give_up(const GiveUpAcceptors& give_up) {
     Round& round = *round_;
-    if (takeover.lost != silent_in(*round.highest, round.agreeing))
+    if (give_up.lost != silent_in(*round.highest, round.agreeing))
         return end_request(Refused{Refusal::precondition,
                                    "the lost replicas that were named are not the silent ones"});
     Proposal next = *round.highest;
-    ++next.rank.takeovers;
+    ++next.rank.give_ups;
     next.former.clear();
     std::erase_if(next.acceptors, [&](const AcceptorName& name) {
         return std::ranges::find(round.agreeing, name) == round.agreeing.end();

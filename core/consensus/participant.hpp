@@ -127,7 +127,7 @@ class Participant {
     bool end_prepare();
     bool still_listens() const;
     bool propose_change();
-    void propose_takeover(const TakeOver& takeover);
+    void propose_give_up(const GiveUpAcceptors& give_up);
     void propose(Proposal next);
     bool end_accept();
     void back_off();

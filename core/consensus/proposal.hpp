@@ -75,9 +75,9 @@ struct Ballot {
 };
 
 // The order of proposals. One that ranks higher continues each lower one that was chosen, unless a
-// takeover lies between them.
+// give-up lies between them.
 struct Rank {
-    std::uint64_t takeovers = 0;  // how often a person has given up a majority of the acceptors
+    std::uint64_t give_ups = 0;  // how often a person has given up a majority of the acceptors
     Ballot ballot;
     std::uint64_t index = 0;  // one more than that of the proposal that it continues
     auto operator<=>(const Rank&) const = default;

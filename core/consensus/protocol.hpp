@@ -17,8 +17,8 @@ namespace quorate::consensus {
 struct Posted {
     Message message;
 };
-// The answers to its messages come in a letter of their own.
-struct Letter {
+// The answers to its messages come in a batch of their own.
+struct MessageBatch {
     Greeting from;
     std::vector<Posted> messages;
 };
@@ -54,7 +54,7 @@ struct JoinRequest {
     std::string address;  // as in a Greeting
     Version etcd;
     std::vector<std::string> settings;          // KEY=VALUE, as a person gave them
-    std::optional<HandOver> handover = {};      // of a machine with a member of an adopted cluster
+    std::optional<SetClaim> handover = {};      // of a machine with a member of an adopted cluster
     std::optional<ReplicaAddress> member = {};  // of a new member, as its owner's unit has it
     bool is_unattended = false;                 // as in an Applicant
 };
@@ -94,8 +94,8 @@ struct ServerView {
 };
 
 struct Packet {
-    std::variant<Letter, Receipt, Proven, Hello, HelloReply, JoinRequest, JoinReply, ChangeRequest,
-                 ChangeReply, ViewRequest, ServerView>
+    std::variant<MessageBatch, Receipt, Proven, Hello, HelloReply, JoinRequest, JoinReply,
+                 ChangeRequest, ChangeReply, ViewRequest, ServerView>
         body;
 };
 

@@ -122,7 +122,7 @@ enum class ProofStep : std::uint8_t { read_back, check_chain, compare };
 enum class DrillStage : std::uint8_t { unknown, idle, running, passed };
 
 // Of the chain that is followed; the next one starts without these.
-struct FollowedChain {
+struct CurrentChain {
     bool is_resumed = false;  // from the spool, and the store has not confirmed it
     bool was_read = false;
     bool needs_prune = false;
@@ -152,7 +152,7 @@ struct BackupRun {
 
     // By the wall clock: the store has every change before it, of keys and of users. 0: unknown.
     Instant stored_until{};
-    FollowedChain chain{};
+    CurrentChain chain{};
     std::optional<BackupTask> next_chain{};  // the task that has prepared one
     bool has_looked_up = false;
     bool starts_over = false;

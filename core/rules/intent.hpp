@@ -38,7 +38,7 @@ bool admission_is_known(const State& state);
 std::optional<PlanView> plan_view(const State& state);
 
 // The other members may have no agent yet, so this agent may hold the lease although its own member
-// was removed, or is a learner (core/rules/takeover.hpp).
+// was removed, or is a learner (core/rules/pod_adoption.hpp).
 bool must_admit_itself(const Facts& facts);
 
 // There is work for an agent with the lease, as far as one without it can see.

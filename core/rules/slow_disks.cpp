@@ -22,7 +22,7 @@ SlowDiskPlan plan_for_slow_disks(const DiskSpeeds& speeds) {
 
     const VoterDisk& fastest = *std::ranges::min_element(
         voters, {}, [](const VoterDisk& voter) { return voter.sync_time->us; });
-    if (*fastest.sync_time * 4 <= sync_time) return HandOverLeadership{fastest.member};
+    if (*fastest.sync_time * 4 <= sync_time) return LeadershipTransfer{fastest.member};
 
     if (voters.size() < 3 || sync_time * 10 <= speeds.election_timeout) return KeepTimings{};
     for (const Span step : election_timeout_steps)

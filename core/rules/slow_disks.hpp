@@ -30,15 +30,15 @@ struct DiskSpeeds {
 struct KeepTimings {
     bool operator==(const KeepTimings&) const = default;
 };
-struct HandOverLeadership {
+struct LeadershipTransfer {
     MemberId to;
-    bool operator==(const HandOverLeadership&) const = default;
+    bool operator==(const LeadershipTransfer&) const = default;
 };
 struct RaiseElectionTimeout {
     Span to;
     bool operator==(const RaiseElectionTimeout&) const = default;
 };
-using SlowDiskPlan = std::variant<KeepTimings, HandOverLeadership, RaiseElectionTimeout>;
+using SlowDiskPlan = std::variant<KeepTimings, LeadershipTransfer, RaiseElectionTimeout>;
 
 // A voter that syncs four times as fast takes over. Otherwise the election timeout grows by one
 // step, from 1 s to 2.5 s and then 5 s, until it is ten syncs long. That restarts every member, so

@@ -40,8 +40,8 @@ const char* name_of(Kind kind) {
             return "fault";
         case Kind::peers:
             return "peers";
-        case Kind::peer_letter:
-            return "peer_letter";
+        case Kind::peer_report:
+            return "peer_report";
         case Kind::api_cache:
             return "api_cache";
         case Kind::relist:

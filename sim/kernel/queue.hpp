@@ -31,7 +31,7 @@ enum class Kind : std::uint8_t {
     audit,
     fault,
     peers,
-    peer_letter,
+    peer_report,
     api_cache,  // the cache of an API server moves on
     relist,
     news_again,

@@ -20,12 +20,12 @@ Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) 
 
 void Agreement::loaded(const consensus::Acceptor& acceptor) {
     acceptor_was_rolled_back_ |= progress_of(acceptor) < synced_[acceptor.name.id];
-    // A volume from before a takeover comes back in the place of one that took part in it.
+    // A volume from before a give-up comes back in the place of one that took part in it.
     const auto was_successor = [&](const consensus::AcceptorName& name) {
         return name.replica == acceptor.name.replica && name != acceptor.name;
     };
     acceptor_was_rolled_back_ |= acceptor.accepted &&
-                                 acceptor.accepted->rank.takeovers < newest_.rank.takeovers &&
+                                 acceptor.accepted->rank.give_ups < newest_.rank.give_ups &&
                                  std::ranges::any_of(newest_.acceptors, was_successor);
     growth_[acceptor.name.id] =
         acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
@@ -37,31 +37,31 @@ void Agreement::synced(const consensus::Acceptor& acceptor) {
     if (!acceptor.accepted) return;
     const consensus::Proposal& now = *acceptor.accepted;
     const consensus::GrowthCounts before = std::exchange(growth_[acceptor.name.id], growth_of(now));
-    if (now.acceptors.size() == 1 && now.former.empty() && now.rank.takeovers == before.takeovers &&
+    if (now.acceptors.size() == 1 && now.former.empty() && now.rank.give_ups == before.give_ups &&
         now.reconfigurations < before.reconfigurations)
         findings_.report("S26", name(static_cast<std::uint8_t>(acceptor.name.replica.value)) +
                                     " follows a server that has gone on alone");
 }
 
 // S26: a round continues every proposal that was chosen before it began, and no two states are
-// chosen with one index. A volume that was rolled back has forgotten its promises, and a takeover
+// chosen with one index. A volume that was rolled back has forgotten its promises, and a give-up
 // gives up what only the lost acceptors had. Then the record may go back as a host's does, and the
 // other promises must hold all the same.
 bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
     ++findings_.counts.proposals;
     const std::uint64_t index = proposal.rank.index;
     const bool is_rival = index == newest_.rank.index && proposal.state != newest_.state;
-    const bool is_takeover = proposal.rank.takeovers != newest_.rank.takeovers;
+    const bool is_give_up = proposal.rank.give_ups != newest_.rank.give_ups;
     const bool loses = index <= index_before_round_[o] || is_rival;
-    if (!loses && index <= newest_.rank.index && !is_takeover) return false;
-    if (loses && !acceptor_was_rolled_back_ && !is_takeover)
+    if (!loses && index <= newest_.rank.index && !is_give_up) return false;
+    if (loses && !acceptor_was_rolled_back_ && !is_give_up)
         findings_.report("S26", name(o) + " has proposal " + std::to_string(index) +
                                     " chosen, which does not continue proposal " +
                                     std::to_string(newest_.rank.index));
-    findings_.counts.takeovers += is_takeover ? 1 : 0;
+    findings_.counts.give_ups += is_give_up ? 1 : 0;
     // Rounds of a server that went on alone raise the index, and leave the record as old as it was.
     const bool may_be_older =
-        (is_takeover || acceptor_was_rolled_back_) && revision_of(proposal) <= revision_of(newest_);
+        (is_give_up || acceptor_was_rolled_back_) && revision_of(proposal) <= revision_of(newest_);
     went_back_ = (loses || may_be_older) && proposal.state.record != newest_.state.record;
     if (loses) index_before_round_.fill(0);
     newest_ = proposal;

@@ -64,7 +64,7 @@ struct OracleCounts {
     std::uint64_t ended = 0;         // L11: commands that got their outcome
     std::uint64_t unfinished = 0;    // L11: looks at agents that have begun something
     std::uint64_t proposals = 0;     // S26: that were chosen; only without a host
-    std::uint64_t takeovers = 0;     // S26: ... of these, by a person
+    std::uint64_t give_ups = 0;      // S26: ... of these, by a person
     InvariantCounts core;
 };
 

@@ -206,16 +206,16 @@ bool scale_as_asked(World& world, bool was_recoverable) {
     return false;
 }
 // On servers a person first gives up the lost acceptors, or no agent could record a plan.
-bool take_over_as_asked(World& world) {
+bool give_up_as_asked(World& world) {
     if (world.has_host() || !world.servers.has_lost_its_quorum()) return false;
     world.say("PERSON take-over");
-    return world.servers.take_over();
+    return world.servers.give_up();
 }
 bool settles_when_scaled(World& world, Span bound) {
     constexpr int enough = 8;
     const bool was_recoverable = world.oracles.recoverable();
     const auto acts = [&] {
-        return take_over_as_asked(world) || scale_as_asked(world, was_recoverable);
+        return give_up_as_asked(world) || scale_as_asked(world, was_recoverable);
     };
     bool settled = settles(world, bound);
     for (int i = 0; i < enough && !settled && acts(); ++i)
@@ -229,7 +229,7 @@ std::string take_next_step(World& world) {
         world.wipe(*server);
         return "starting a server over that is split off";
     }
-    if (take_over_as_asked(world)) return "giving up the lost acceptors";
+    if (give_up_as_asked(world)) return "giving up the lost acceptors";
     if (const auto action = next_action(world)) return carry_out(world, *action);
     if (waits_for(world, ParkedBy::content) && bring_silent_voters_back(world))
         return "bringing the silent replicas back";

@@ -182,7 +182,7 @@ class Runner {
         } else if (verb == "upgrade" || verb == "downgrade") {
             return release(words);
         } else if (verb == "take-over" && !world_->has_host()) {
-            return world_->servers.take_over() ? "" : "no agent misses a majority";
+            return world_->servers.give_up() ? "" : "no agent misses a majority";
         } else if (verb == "adopt" && config_.adopts && world_->has_host()) {
             return world_->owner.upgrade_chart() ? "" : "the plan refuses";
         } else if ((verb == "adopt" || verb == "undo") && config_.adopts && replica(words, 1)) {

@@ -432,7 +432,7 @@ void Agent::happen(const Happening& what) {
     if (what.kind == Kind::agent_run) return run();
     if (what.kind == Kind::probe) return probe();
     if (what.kind == Kind::peers) return tick_peers();
-    if (what.kind == Kind::peer_letter) return read_letter(what.payload);
+    if (what.kind == Kind::peer_report) return deliver_report(what.payload);
     if (what.kind == Kind::watch) return watching_ ? look_at_api() : void();
     if (what.kind == Kind::relist) return relist();
     if (what.kind == Kind::news_again) return post_version_again(what.payload);

@@ -218,8 +218,8 @@ class Agent final : private PartOfWorld,
     void tick_peers();
     void exchange();
     void send_report(std::uint8_t peer, bool answered);
-    ReportInTransit& post_letter();
-    void read_letter(std::uint32_t slot);
+    ReportInTransit& put_in_transit();
+    void deliver_report(std::uint32_t slot);
     void receive_report(std::uint8_t from, const PeerReport& report);
     void write_report(PeerReport& report);
     std::optional<Reach> reach_so_far() const;
@@ -276,7 +276,7 @@ class Agent final : private PartOfWorld,
     std::optional<ContentFound> found_identities_;  // its last, without what grows
     std::array<Remembered, 16> memory_{};
     std::array<Peer, 16> peers_{};
-    std::vector<ReportInTransit> letters_;
+    std::vector<ReportInTransit> in_transit_;
     PeerReport last_report_;  // the last report, without what grows by itself
     std::uint64_t decisions_ = 0;
 };

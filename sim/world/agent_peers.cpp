@@ -55,8 +55,8 @@ void Agent::begin_peers() {
     lineage_ = {};
     for (Peer& peer : peers_)
         peer = Peer{};
-    for (ReportInTransit& letter : letters_)
-        letter.free = true;
+    for (ReportInTransit& sent : in_transit_)
+        sent.free = true;
     for (const auto& [ordinal, fact] : state().facts.peers) {
         if (!fact.report.lineage.value.empty()) lineage_ = fact.report.lineage;
         remember(memory_[ordinal.value], fact.report.self);
@@ -134,42 +134,42 @@ void Agent::send_report(std::uint8_t peer, bool answered) {
     peers_[peer].reported_content = found_identities_;
     peers_[peer].reported_reach = reach_so_far();
     peers_[peer].reported_at = world_.kernel.now;
-    ReportInTransit& letter = other.post_letter();
-    write_report(letter.report);
+    ReportInTransit& sent = other.put_in_transit();
+    write_report(sent.report);
     // The real agent notes what it has sent, so the truth is news once a false report has ended.
-    if (false_reports_) peers_[peer].reported_content = without_growth(letter.report.content);
-    letter.from = self_;
-    letter.answered = answered;
+    if (false_reports_) peers_[peer].reported_content = without_growth(sent.report.content);
+    sent.from = self_;
+    sent.answered = answered;
 }
 
 // Schedules a report to this agent, and returns it for the sender to fill in.
-Agent::ReportInTransit& Agent::post_letter() {
+Agent::ReportInTransit& Agent::put_in_transit() {
     std::uint32_t slot = 0;
-    while (slot < letters_.size() && !letters_[slot].free)
+    while (slot < in_transit_.size() && !in_transit_[slot].free)
         ++slot;
-    if (slot == letters_.size()) letters_.emplace_back();
-    letters_[slot].free = false;
+    if (slot == in_transit_.size()) in_transit_.emplace_back();
+    in_transit_[slot].free = false;
     Happening next;
-    next.kind = Kind::peer_letter;
+    next.kind = Kind::peer_report;
     next.target = self_;
     next.guard = life_;
     next.payload = slot;
     world_.kernel.schedule(world_.kernel.streams.between(self_, Purpose::peer_delay,
                                                          milliseconds(1), milliseconds(15)),
                            next);
-    return letters_[slot];
+    return in_transit_[slot];
 }
 
-void Agent::read_letter(std::uint32_t slot) {
-    ReportInTransit& letter = letters_[slot];
-    letter.free = true;  // no report to this agent is written while it reads
-    if (!world_.network.linked(self_, letter.from)) return;
+void Agent::deliver_report(std::uint32_t slot) {
+    ReportInTransit& sent = in_transit_[slot];
+    sent.free = true;  // no report to this agent is written while it reads
+    if (!world_.network.linked(self_, sent.from)) return;
     if (!can_report(state().facts, lineage_)) return;
     last_report_.founded = founded_cluster(state().facts, lineage_);
-    if (of_other_clusters(last_report_, letter.report)) return;
+    if (of_other_clusters(last_report_, sent.report)) return;
     // A report is answered with what this agent knew before it.
-    if (!letter.answered) send_report(letter.from, true);
-    receive_report(letter.from, letter.report);
+    if (!sent.answered) send_report(sent.from, true);
+    receive_report(sent.from, sent.report);
 }
 
 void Agent::receive_report(std::uint8_t from, const PeerReport& report) {

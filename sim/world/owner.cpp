@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/consensus/hand_over.hpp"
 #include "core/consensus/roster.hpp"
+#include "core/consensus/set_claim.hpp"
 #include "core/rules/adoption.hpp"
 #include "sim/ports/volume.hpp"
 #include "sim/world/world.hpp"
@@ -51,7 +51,7 @@ void Owner::tick() {
         act_by_habit(o);
         if (!unit.command) continue;
         observe(o, *unit.command);
-        unit.command->next = next_handover_step(unit.command->facts).step;
+        unit.command->next = next_server_adoption_step(unit.command->facts).step;
     }
 }
 
@@ -167,7 +167,7 @@ void Owner::observe(std::uint8_t o, Command& command) const {
     const bool runs = phase == Pod::Phase::running || phase == Pod::Phase::terminating;
     const bool is_listed = server_with_id(world_.servers.newest(), unit.id).has_value();
     const bool has_others = has_another_agent(world_.servers.newest(), Ordinal{o});
-    HandoverFacts& facts = command.facts;
+    ServerAdoptionFacts& facts = command.facts;
     facts.configured = unit.configured;
     facts.running = runs ? unit.started : Manager::none;
     facts.is_adopted = is_listed && !is_unadopted(*claim_of(o));
@@ -185,42 +185,42 @@ void Owner::observe(std::uint8_t o, Command& command) const {
 }
 
 void Owner::carry_out(std::uint8_t o, Command& command) {
-    HandoverFacts& facts = command.facts;
+    ServerAdoptionFacts& facts = command.facts;
     switch (command.next) {
-        case HandoverStep::wait:
-        case HandoverStep::take_snapshot:
-        case HandoverStep::end_former_etcd:  // a simulated etcd has no watches to wait for
+        case ServerAdoptionStep::wait:
+        case ServerAdoptionStep::take_snapshot:
+        case ServerAdoptionStep::end_former_etcd:  // a simulated etcd has no watches to wait for
             return;
-        case HandoverStep::claim:
+        case ServerAdoptionStep::claim:
             return ask(o, claim_for(facts.goal));
-        case HandoverStep::move_leader: {
+        case ServerAdoptionStep::move_leader: {
             const auto next = static_cast<std::uint8_t>((o + 1U) % world_.config.desired.replicas);
             if (const EtcdData* data = world_.cluster.data(next))
                 static_cast<void>(world_.cluster.move_leader(o, data->id));
             return;
         }
-        case HandoverStep::configure:
+        case ServerAdoptionStep::configure:
             units_[o].configured = facts.goal;
             return;
-        case HandoverStep::restart:
-        case HandoverStep::stop:
+        case ServerAdoptionStep::restart:
+        case ServerAdoptionStep::stop:
             facts.has_restarted = true;
-            units_[o].is_stopped = command.next == HandoverStep::stop;
+            units_[o].is_stopped = command.next == ServerAdoptionStep::stop;
             return restart(o);
-        case HandoverStep::finish:
+        case ServerAdoptionStep::finish:
             return facts.goal == Manager::owner ? give_back(o) : kill_command(o);
-        case HandoverStep::go_back:
+        case ServerAdoptionStep::go_back:
             kill_command(o);
             run_command(o, Manager::owner);
             return;
-        case HandoverStep::give_up:
+        case ServerAdoptionStep::give_up:
             return kill_command(o);
     }
 }
 
 void Owner::ask(std::uint8_t o, VolumeClaim claim) {
     const MemberStatus own = world_.cluster.status(o);
-    const consensus::HandOver change{claim, Ordinal{o}, "replica-" + std::to_string(int{o}),
+    const consensus::SetClaim change{claim, Ordinal{o}, "replica-" + std::to_string(int{o}),
                                      units_[o].id,
                                      own.serves ? running_member(own) : RunningMember{}};
     if (has_record_) {

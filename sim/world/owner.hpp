@@ -1,7 +1,7 @@
 // The owner of an etcd that runs before Quorate does: a manager that starts each member without an
 // agent, and a person who runs `quorate adopt` on the machines. The command's steps are those of
-// the product (core/rules/handover.hpp). It acts on what it saw one tick ago, as a real one does.
-// In pods the person upgrades the chart instead (owner_pods.cpp).
+// the product (core/rules/server_adoption.hpp). It acts on what it saw one tick ago, as a real one
+// does. In pods the person upgrades the chart instead (owner_pods.cpp).
 #pragma once
 
 #include <array>
@@ -9,8 +9,8 @@
 #include <string>
 
 #include "core/consensus/change.hpp"
-#include "core/rules/handover.hpp"
-#include "core/rules/takeover.hpp"
+#include "core/rules/pod_adoption.hpp"
+#include "core/rules/server_adoption.hpp"
 #include "sim/world/network.hpp"
 #include "sim/world/parts.hpp"
 
@@ -50,8 +50,8 @@ class Owner : private PartOfWorld {
 
   private:
     struct Command {
-        HandoverFacts facts;
-        HandoverStep next = HandoverStep::wait;
+        ServerAdoptionFacts facts;
+        ServerAdoptionStep next = ServerAdoptionStep::wait;
         Instant since;
     };
     struct Unit {
@@ -70,8 +70,8 @@ class Owner : private PartOfWorld {
     };
 
     void tick_pods();
-    TakeoverFacts takeover_facts(std::uint8_t o) const;
-    void take_over(std::uint8_t o);
+    PodAdoptionFacts adoption_facts(std::uint8_t o) const;
+    void adopt_member(std::uint8_t o);
     void keep_etcd_running(std::uint8_t o);
     void act_by_habit(std::uint8_t o);
     bool another_stays_adopted(std::uint8_t o) const;

@@ -1,6 +1,6 @@
 // The owner's etcd in a StatefulSet: one upgrade of the chart changes the template of all pods, and
-// each new pod takes its member over by the product's table (core/rules/takeover.hpp).
-#include "core/rules/takeover.hpp"
+// each new pod takes its member over by the product's table (core/rules/pod_adoption.hpp).
+#include "core/rules/pod_adoption.hpp"
 #include "sim/ports/volume.hpp"
 #include "sim/world/owner.hpp"
 #include "sim/world/world.hpp"
@@ -11,7 +11,7 @@ namespace quorate::sim {
 bool Owner::upgrade_chart() {
     if (!token_.empty() || plan_refuses(0)) return false;
     world_.say("PERSON helm upgrade");
-    token_ = takeover_token(world_.cluster.status(0).cluster_id, world_.config.desired.replicas);
+    token_ = adoption_token(world_.cluster.status(0).cluster_id, world_.config.desired.replicas);
     for (Unit& unit : units_)
         unit.configured = Manager::quorate;
     return true;
@@ -38,8 +38,8 @@ void Owner::pod_ends(std::uint8_t o) {
     world_.by_hand = false;
 }
 
-TakeoverFacts Owner::takeover_facts(std::uint8_t o) const {
-    TakeoverFacts facts;
+PodAdoptionFacts Owner::adoption_facts(std::uint8_t o) const {
+    PodAdoptionFacts facts;
     facts.self = Ordinal{o};
     facts.replicas = world_.store.desired.replicas;
     facts.token = token_;
@@ -64,20 +64,20 @@ TakeoverFacts Owner::takeover_facts(std::uint8_t o) const {
 }
 
 // A write is sent one tick after the reads that it rests on.
-void Owner::take_over(std::uint8_t o) {
+void Owner::adopt_member(std::uint8_t o) {
     Unit& unit = units_[o];
     const Pod& pod = world_.pods[o];
     const std::optional<WriteRecord> write = std::exchange(unit.write, std::nullopt);
     unit.takes_over &= pod.phase == Pod::Phase::running;
     if (!unit.takes_over || pod.held || !world_.api_admits(o)) return;
     if (write && world_.store.swap(*write)) return world_.store_changed();
-    const TakeoverFacts facts = takeover_facts(o);
-    const TakeoverStep step = next_takeover_step(facts).step;
-    unit.is_refused = step == TakeoverStep::refuse;
-    if (step == TakeoverStep::write_record)
+    const PodAdoptionFacts facts = adoption_facts(o);
+    const PodAdoptionStep step = next_pod_adoption_step(facts).step;
+    unit.is_refused = step == PodAdoptionStep::refuse;
+    if (step == PodAdoptionStep::write_record)
         unit.write = {facts.record ? facts.record->revision : RecordRevision{},
-                      record_after_takeover(facts), Fence{}};
-    if (step != TakeoverStep::start_agent) return;
+                      record_after_adoption(facts), Fence{}};
+    if (step != PodAdoptionStep::start_agent) return;
     unit.takes_over = false;
     world_.agents[o]->start();
 }
@@ -88,7 +88,7 @@ void Owner::tick_pods() {
     if (dares || habit == OwnerHabit::finishes) upgrade_chart();
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         keep_etcd_running(o);
-        take_over(o);
+        adopt_member(o);
         // As the status asks: the next start writes the record again.
         if (habit == OwnerHabit::finishes && !has_finished_ && !world_.store.record &&
             world_.parked(o, "but no cluster record"))

@@ -509,7 +509,7 @@ void Cluster::happen(const Happening& what) {
         case Kind::audit:
         case Kind::fault:
         case Kind::peers:
-        case Kind::peer_letter:
+        case Kind::peer_report:
         case Kind::api_cache:
         case Kind::relist:
         case Kind::news_again:

@@ -97,12 +97,12 @@ bool Servers::goes_on_alone(std::uint8_t o, const consensus::Proposal& chosen) c
 
 void Servers::deliver(const Happening& what) {
     const std::uint8_t o = what.target;
-    Letter& letter = letters_[what.payload];
-    letter.free = true;
-    if (!world_.agents[o]->alive() || !world_.network.linked(letter.from, o)) return;
+    MessageInTransit& sent = in_transit_[what.payload];
+    sent.free = true;
+    if (!world_.agents[o]->alive() || !world_.network.linked(sent.from, o)) return;
     if (world_.volumes[o].split_since) return;  // consensus::Reception::split
-    carry_out(o, servers_[o].participant->receive(Ordinal{letter.from}, letter.message,
-                                                  world_.kernel.now));
+    carry_out(
+        o, servers_[o].participant->receive(Ordinal{sent.from}, sent.message, world_.kernel.now));
 }
 
 void Servers::carry_out(std::uint8_t o, consensus::Ready ready) {
@@ -158,15 +158,15 @@ void Servers::send(std::uint8_t from, std::uint8_t to, const consensus::Message&
     const Span most = milliseconds(5) + weather.later + world_.cluster.medium(from).slow * 2;
     for (int left = streams.chance(from, Purpose::consensus, weather.twice) ? 2 : 1; left > 0;
          --left) {
-        auto letter = std::ranges::find(letters_, true, &Letter::free);
-        if (letter == letters_.end()) letter = letters_.emplace(letter);
-        letter->message = message;
-        letter->from = from;
-        letter->free = false;
+        auto sent = std::ranges::find(in_transit_, true, &MessageInTransit::free);
+        if (sent == in_transit_.end()) sent = in_transit_.emplace(sent);
+        sent->message = message;
+        sent->from = from;
+        sent->free = false;
         Happening arrives;
         arrives.kind = Kind::consensus_message;
         arrives.target = to;
-        arrives.payload = static_cast<std::uint32_t>(letter - letters_.begin());
+        arrives.payload = static_cast<std::uint32_t>(sent - in_transit_.begin());
         world_.kernel.schedule(streams.between(from, Purpose::consensus, milliseconds(1), most),
                                arrives);
     }
@@ -210,7 +210,7 @@ bool Servers::scale(std::uint32_t replicas) {
 }
 
 // The agent with the highest proposal knows best which acceptors there are.
-bool Servers::take_over() {
+bool Servers::give_up() {
     std::optional<std::uint8_t> best;
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         const Agent& agent = *world_.agents[o];
@@ -218,7 +218,8 @@ bool Servers::take_over() {
         if (!best || of(*best).acceptor().accepted->rank < of(o).acceptor().accepted->rank)
             best = o;
     }
-    if (best) submit(*best, unawaited, consensus::TakeOver{of(*best).missing()}, seconds(30));
+    if (best)
+        submit(*best, unawaited, consensus::GiveUpAcceptors{of(*best).missing()}, seconds(30));
     return best.has_value();
 }
 

@@ -37,7 +37,7 @@ class Servers : private PartOfWorld {
 
     // What a person does. Each returns false if no agent could be asked.
     bool scale(std::uint32_t replicas);
-    bool take_over();  // gives up the acceptors that an agent misses
+    bool give_up();  // gives up the acceptors that an agent misses
 
     // The truth, which no agent can see as a whole.
     const consensus::SharedState& newest() const { return newest_.state; }
@@ -58,7 +58,7 @@ class Servers : private PartOfWorld {
         Instant wake_at;
         std::uint64_t wake_guard = 0;
     };
-    struct Letter {
+    struct MessageInTransit {
         consensus::Message message;
         std::uint8_t from = 0;
         bool free = true;
@@ -76,7 +76,7 @@ class Servers : private PartOfWorld {
     bool is_on_its_volume(const consensus::AcceptorName& name) const;
 
     std::array<Server, Network::size> servers_;
-    std::vector<Letter> letters_;
+    std::vector<MessageInTransit> in_transit_;
     consensus::Proposal newest_;  // that any agent knows to be chosen
 };
 

@@ -124,7 +124,7 @@ void World::happen(const Happening& what) {
         case Kind::renew_lease:
         case Kind::execute:
         case Kind::peers:
-        case Kind::peer_letter:
+        case Kind::peer_report:
         case Kind::relist:
         case Kind::news_again:
             return agents[what.target]->happen(what);

@@ -15,7 +15,7 @@ import source
 
 # What an adapter has access to: its own clock, disk and host, and the etcds and the store that it reaches.
 PORTS = {
-    "agents": "another agent, by letter",
+    "agents": "another agent, by a report",
     "api": "the API server that it is connected to",
     "api_admits": "what that one says to a request",
     "config": "its settings",

@@ -54,14 +54,14 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/facts/sizes.cpp', '../../core/facts/strength.cpp', '../../core/rules/etcd_versions.cpp', '../../core/rules/needs.cpp',
   '../../core/rules/space.cpp', '../../core/rules/version_gate.cpp',
   '../../core/rules/waking.cpp', '../../core/rules/backup/results.cpp',
-  '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp', '../../core/rules/handover.cpp',
-  '../../core/rules/takeover.cpp', '../../core/rules/membership_repair.cpp',
+  '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp', '../../core/rules/server_adoption.cpp',
+  '../../core/rules/pod_adoption.cpp', '../../core/rules/membership_repair.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: [lifecycle, boost], build_by_default: false)
 consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
-  '../../core/consensus/hand_over.cpp',
+  '../../core/consensus/set_claim.cpp',
   include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
   dependencies: pure)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,

@@ -235,7 +235,7 @@ class World {
         if (below(2) == 0) state.until = store_[state.backup].first;
         return state;
     }
-    void take_over(Cluster& cluster, const Stretch& state) {
+    void give_up(Cluster& cluster, const Stretch& state) {
         cluster.ancestry = fork_from(store_, state);
         cluster.content = content_of(state);
         cluster.revision.value = std::max(cluster.revision, state.until).value + 1 + below(1 << 30);
@@ -247,13 +247,13 @@ class World {
         Cluster& cluster = clusters_[index];
         ++cluster.owner.epoch.value;
         cluster.owner.timeline = ClusterId{random_()};
-        take_over(cluster, *state);
+        give_up(cluster, *state);
     }
     void fork(std::size_t parent, const std::string& name, bool replaces) {
         const auto state = any_state_of(parent);
         if (!state) return;
         Cluster child{.owner = new_owner(name)};
-        take_over(child, *state);
+        give_up(child, *state);
         if (replaces) {
             child.replaces = clusters_[parent].replaces;
             child.replaces.insert(parent);

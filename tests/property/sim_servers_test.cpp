@@ -10,7 +10,7 @@ namespace {
 TEST(ServerLives, KeepTheInvariantsAndSettle) {
     const std::uint64_t lives = test::life_count(100, 10'000);
     std::uint64_t proposals = 0;
-    std::uint64_t takeovers = 0;
+    std::uint64_t give_ups = 0;
     for (std::uint64_t seed = 1; seed <= lives; ++seed) {
         RunOptions options;
         options.seed = seed;
@@ -18,10 +18,10 @@ TEST(ServerLives, KeepTheInvariantsAndSettle) {
         const RunVerdict verdict = run_seed(options);
         EXPECT_TRUE(verdict.good()) << "--servers --seed " << seed << ": " << verdict.what;
         proposals += verdict.counts.proposals;
-        takeovers += verdict.counts.takeovers;
+        give_ups += verdict.counts.give_ups;
     }
     EXPECT_GT(proposals, lives * 20);
-    EXPECT_GT(takeovers, 0U);
+    EXPECT_GT(give_ups, 0U);
 }
 
 TEST(AdoptingLives, KeepThePromisesInPodsAndOnServers) {

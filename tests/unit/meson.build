@@ -23,11 +23,11 @@ test('core', executable('core_test',
   'core/rules/backup_health_test.cpp', 'core/rules/partial_restore_test.cpp',
   'core/rules/found_etcd_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
   'core/rules/adoption_test.cpp',
-  'core/rules/takeover_test.cpp', 'core/rules/membership_repair_test.cpp',
+  'core/rules/pod_adoption_test.cpp', 'core/rules/membership_repair_test.cpp',
   include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
-  'core/consensus/servers_test.cpp', 'core/consensus/hand_over_test.cpp', 'core/consensus/give_up_test.cpp',
+  'core/consensus/servers_test.cpp', 'core/consensus/set_claim_test.cpp', 'core/consensus/give_up_test.cpp',
   include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'watched'])
 
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',

@@ -18,13 +18,13 @@
 #include "adapters/etcd/user_admin.hpp"
 #include "adapters/json/field.hpp"
 #include "core/base/limits.hpp"
-#include "core/rules/takeover.hpp"
+#include "core/rules/pod_adoption.hpp"
 
 namespace quorate::pod {
 namespace {
 
-constexpr std::chrono::milliseconds takeover_pause{200};
-constexpr Span takeover_call_deadline = seconds(2);
+constexpr std::chrono::milliseconds adoption_pause{200};
+constexpr Span adoption_call_deadline = seconds(2);
 
 // The agent knows its data as <volume>/etcd. The former manager must still find it where it was.
 Result<void> link_to_owners_data(const agent::AgentConfig& config) {
@@ -52,14 +52,14 @@ Result<void> retire_former_notes(const agent::AgentConfig& config) {
 
 Result<bool> pod_lacks_agent(const kube::Client& client, const Pod& pod, Ordinal replica) {
     const kube::Json other = QUORATE_TRY(client.read_pod(
-        pod.names.space, Pod{pod.names, pod.service, replica}.name(), takeover_call_deadline));
+        pod.names.space, Pod{pod.names, pod.service, replica}.name(), adoption_call_deadline));
     const auto is_agent = [](const auto& container) {
         return text_field(container, "/name") == "quorate";
     };
     return !other.is_null() && std::ranges::none_of(field(other, "/spec/containers"), is_agent);
 }
 
-Result<void> read_kubernetes(TakeoverFacts& facts, const kube::Client& client, const Pod& pod,
+Result<void> read_kubernetes(PodAdoptionFacts& facts, const kube::Client& client, const Pod& pod,
                              RecordStore& store) {
     const std::optional<Desired> desired = QUORATE_TRY(store.desired());
     if (!desired) return unavailable("does not exist", "statefulset " + pod.names.statefulset);
@@ -81,15 +81,15 @@ MemberAnswer ask_member(const ReplicaAddress& address, const agent::EtcdKeys& ke
     const auto client = etcd::Client::create(
         {.client_url = address.client_url, .peer_url = "", .login = keys.login}, keys.client);
     if (!client) return {};
-    MemberAnswer answer{(*client)->status(takeover_call_deadline), {}};
+    MemberAnswer answer{(*client)->status(adoption_call_deadline), {}};
     if (!answer.status.serves) return answer;
-    auto listed = (*client)->members(Freshness::linearizable, takeover_call_deadline);
+    auto listed = (*client)->members(Freshness::linearizable, adoption_call_deadline);
     if (auto* list = std::get_if<MemberList>(&listed)) answer.list = std::move(*list);
     return answer;
 }
 
 // Refused: a member denies the agents, which then could not run this one either.
-Result<void> ask_members(TakeoverFacts& facts, const agent::EtcdKeys& keys) {
+Result<void> ask_members(PodAdoptionFacts& facts, const agent::EtcdKeys& keys) {
     std::vector<std::pair<Ordinal, std::future<MemberAnswer>>> asked;
     for (Ordinal replica{0}; replica.value < facts.replicas; ++replica.value)
         if (replica != facts.self)
@@ -109,8 +109,8 @@ Result<void> ask_members(TakeoverFacts& facts, const agent::EtcdKeys& keys) {
     return {};
 }
 
-Result<TakeoverFacts> facts_of_volume(const agent::AgentConfig& config) {
-    TakeoverFacts facts;
+Result<PodAdoptionFacts> facts_of_volume(const agent::AgentConfig& config) {
+    PodAdoptionFacts facts;
     facts.self = config.self;
     facts.addresses = config.network.members;
     facts.token = variable("QUORATE_ADOPT");
@@ -126,11 +126,11 @@ Result<bool> try_to_enable_root_password(const agent::EtcdKeys& keys, const std:
                                          RecordStore& store) {
     const auto client = QUORATE_TRY(etcd::Client::create(
         {.client_url = url, .peer_url = "", .login = keys.login}, keys.client));
-    if (!client->status(takeover_call_deadline).serves) return false;
+    if (!client->status(adoption_call_deadline).serves) return false;
     const std::optional<ClusterRecord> record = QUORATE_TRY(store.record());
     if (!record) return false;
     if (record->founders.empty() || record->epoch != Epoch{1}) return true;
-    const auto answer = client->auth_status({}, takeover_call_deadline);
+    const auto answer = client->auth_status({}, adoption_call_deadline);
     const auto* status = std::get_if<etcd::AuthStatus>(&answer);
     if (status == nullptr || status->enabled) return status != nullptr;
     const auto users = QUORATE_TRY(etcd::UserAdmin::at({url, keys.client}));
@@ -185,12 +185,12 @@ Result<void> use_owners_addresses(const agent::OwnersEtcd& etcd, const Pod& pod,
     return {};
 }
 
-Result<void> take_over(const agent::AgentConfig& config, const kube::Client& client, const Pod& pod,
-                       RecordStore& store, const Warn& warn) {
+Result<void> adopt_member(const agent::AgentConfig& config, const kube::Client& client,
+                          const Pod& pod, RecordStore& store, const Warn& warn) {
     // That etcd has outlived its agent, which had passed here.
     if (agent::generation_of_running_etcd(config.paths)) return {};
     QUORATE_TRY(link_to_owners_data(config));
-    TakeoverFacts facts = QUORATE_TRY(facts_of_volume(config));
+    PodAdoptionFacts facts = QUORATE_TRY(facts_of_volume(config));
     std::optional<Instant> asked_since;
     std::string last_printed;
     const auto print = [&](const std::string& line) {
@@ -198,7 +198,7 @@ Result<void> take_over(const agent::AgentConfig& config, const kube::Client& cli
     };
     const auto pause_after = [&](const std::string& line) {
         print(line);
-        std::this_thread::sleep_for(takeover_pause);  // no event says that a server is back
+        std::this_thread::sleep_for(adoption_pause);  // no event says that a server is back
     };
     for (;;) {
         if (const auto read = read_kubernetes(facts, client, pod, store); !read) {
@@ -207,22 +207,23 @@ Result<void> take_over(const agent::AgentConfig& config, const kube::Client& cli
         }
         facts.list.reset();
         facts.asked_for = {};
-        TakeoverVerdict verdict = next_takeover_step(facts);
-        if (verdict.step == TakeoverStep::ask_members) {
+        PodAdoptionVerdict verdict = next_pod_adoption_step(facts);
+        if (verdict.step == PodAdoptionStep::ask_members) {
             asked_since = asked_since.value_or(clock::since_boot());
             QUORATE_TRY(ask_members(facts, config.adopted->keys()));
             facts.asked_for = clock::since_boot() - *asked_since;
-            verdict = next_takeover_step(facts);
+            verdict = next_pod_adoption_step(facts);
         }
-        if (verdict.step == TakeoverStep::refuse) return refused(verdict.because, "the adoption");
-        if (verdict.step == TakeoverStep::start_agent) return retire_former_notes(config);
-        if (verdict.step == TakeoverStep::ask_members) {
+        if (verdict.step == PodAdoptionStep::refuse)
+            return refused(verdict.because, "the adoption");
+        if (verdict.step == PodAdoptionStep::start_agent) return retire_former_notes(config);
+        if (verdict.step == PodAdoptionStep::ask_members) {
             pause_after(verdict.because);
             continue;
         }
         print(verdict.because);
         const auto written = store.swap({facts.record ? facts.record->revision : RecordRevision{},
-                                         record_after_takeover(facts), Fence{}});
+                                         record_after_adoption(facts), Fence{}});
         if (written && !written->conflict) return retire_former_notes(config);
         if (!written) pause_after(text_of(written.error()) + "; retrying");
     }
@@ -241,7 +242,7 @@ std::jthread enable_root_password(const agent::AgentConfig& config,
             const std::string line = done ? "" : text_of(done.error());
             if (!done && std::exchange(last_printed, line) != line)
                 warn("cannot turn authentication on yet: " + line);
-            std::this_thread::sleep_for(takeover_pause);  // no event says that etcd serves
+            std::this_thread::sleep_for(adoption_pause);  // no event says that etcd serves
         }
     });
 }

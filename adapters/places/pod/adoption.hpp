@@ -30,10 +30,10 @@ Result<std::optional<agent::OwnersEtcd>> owners_etcd();
 Result<void> use_owners_addresses(const agent::OwnersEtcd& etcd, const Pod& pod,
                                   agent::Network& network);
 
-// Called before the agent starts: carries out the steps of core/rules/takeover.hpp, and waits for
-// the API server. Refused: the member must not be started, and its data is as before.
-Result<void> take_over(const agent::AgentConfig& config, const kube::Client& client, const Pod& pod,
-                       RecordStore& store, const Warn& warn);
+// Called before the agent starts: carries out the steps of core/rules/pod_adoption.hpp, and waits
+// for the API server. Refused: the member must not be started, and its data is as before.
+Result<void> adopt_member(const agent::AgentConfig& config, const kube::Client& client,
+                          const Pod& pod, RecordStore& store, const Warn& warn);
 
 // In replica 0 of a cluster that Quorate has founded, adds the user root and turns authentication
 // on as soon as etcd serves. An adopted or restored cluster keeps its users.

@@ -157,7 +157,7 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     config.etcd_version = etcd->version;
     if (config.adopted) {
         use_owners_snapshot_count(config);
-        if (auto taken = take_over(config, *spec_.client, pod, *store_, spec_.warn); !taken)
+        if (auto taken = adopt_member(config, *spec_.client, pod, *store_, spec_.warn); !taken)
             return ends_with(Exit::refused, taken.error());
         root_password_ = enable_root_password(config, store_, spec_.warn);
     }

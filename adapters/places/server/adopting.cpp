@@ -13,8 +13,8 @@
 #include "adapters/places/server/server.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/calls.hpp"
-#include "core/consensus/hand_over.hpp"
 #include "core/consensus/joining.hpp"
+#include "core/consensus/set_claim.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -42,7 +42,7 @@ Result<void> point_link(const std::filesystem::path& link, const std::filesystem
     return {};
 }
 
-Result<void> ask_own_server(const machine::Layout& layout, const consensus::HandOver& change) {
+Result<void> ask_own_server(const machine::Layout& layout, const consensus::SetClaim& change) {
     const consensus::ChangeReply reply = QUORATE_TRY(ask_change(layout, change));
     const auto* refusal = std::get_if<Refused>(&reply.outcome);
     if (refusal != nullptr && refusal->refusal == Refusal::not_possible)
@@ -113,7 +113,7 @@ Result<bool> another_door_is_open(const ServerOptions& options) {
 
 Result<void> found_by_adoption(const machine::Layout& layout, const ServerOptions& options,
                                const std::vector<ReplicaAddress>& members, ClusterRecord record,
-                               consensus::HandOver first) {
+                               consensus::SetClaim first) {
     first.name = options.name;
     first.id.value = random_number();
     consensus::Acceptor acceptor = adopting_acceptor({random_number()}, std::move(record), first);
@@ -128,7 +128,7 @@ Result<void> found_by_adoption(const machine::Layout& layout, const ServerOption
 }
 
 Result<void> ask_for_handover(const machine::Layout& layout, const ServerOptions& options,
-                              const Token& token, consensus::HandOver change) {
+                              const Token& token, consensus::SetClaim change) {
     const auto local = read_local_server(layout);
     change.name = options.name;
     change.id = local ? local->self.id : consensus::ServerId{random_number()};

@@ -26,13 +26,13 @@ Result<bool> another_door_is_open(const ServerOptions& options);
 // The first server. `record`: from adopted_record().
 Result<void> found_by_adoption(const machine::Layout& layout, const ServerOptions& options,
                                const std::vector<ReplicaAddress>& members, ClusterRecord record,
-                               consensus::HandOver first);
+                               consensus::SetClaim first);
 
 // Has the servers make the change: through the one of this directory if it runs, or else through
 // the door of another, with `token`. Fills the directory if that lists a new server. The change
 // gets its id and its name here. Unavailable: it may work later.
 Result<void> ask_for_handover(const machine::Layout& layout, const ServerOptions& options,
-                              const Token& token, consensus::HandOver change);
+                              const Token& token, consensus::SetClaim change);
 
 // What this server has last accepted, also while it does not run; nullopt: nothing.
 std::optional<consensus::Proposal> accepted_proposal(const machine::Layout& layout);

@@ -15,7 +15,7 @@
 #include "adapters/process/log_file.hpp"
 #include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
-#include "core/consensus/hand_over.hpp"
+#include "core/consensus/set_claim.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -151,7 +151,7 @@ std::string wrong_peer_host(const ReplicaAddress& member, const ServerOptions& o
 }
 
 // A handover gets its replica here, because the applicant knows only the members that are left.
-Result<std::optional<consensus::HandOver>> fit_to_adopted_members(
+Result<std::optional<consensus::SetClaim>> fit_to_adopted_members(
     const machine::Layout& layout, const consensus::ServerView& view,
     const consensus::JoinRequest& request) {
     const std::vector<ReplicaAddress> members = QUORATE_TRY(agent::read_adopted_members(layout));
@@ -175,7 +175,7 @@ Result<std::optional<consensus::HandOver>> fit_to_adopted_members(
             "this member was added without Quorate; stop and remove it, move its data away, and "
             "run quorate adopt add",
             "");
-    consensus::HandOver handover = *request.handover;
+    consensus::SetClaim handover = *request.handover;
     handover.replica.value = static_cast<std::uint32_t>(member - members.begin());
     return handover;
 }
@@ -235,11 +235,11 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (call.path == join_path) return answer_stranger(call, respond);
     const auto caller = peer::agent_named(peer::names_shown(call.tls));
     if (!caller) return respond({403, "only a server of this cluster may ask this"});
-    if (call.path == letter_path) {
-        const auto letter = wire::decode_body<consensus::Letter>(call.body);
-        if (!letter || letter->from.server.replica != *caller)
-            return respond({400, "this is no letter of that server"});
-        return respond(packet_page({replication_.receive(*letter, std::string(call.address))}));
+    if (call.path == batch_path) {
+        const auto batch = wire::decode_body<consensus::MessageBatch>(call.body);
+        if (!batch || batch->from.server.replica != *caller)
+            return respond({400, "this is no batch of that server"});
+        return respond(packet_page({replication_.receive(*batch, std::string(call.address))}));
     }
     // A removed server still has its certificate.
     if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
@@ -293,7 +293,7 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
     const auto fitted = fit_to_adopted_members(layout_, replication_.view(), request);
     if (!fitted)
         return reply({fitted.error().what, fitted.error().kind == FailureKind::unavailable});
-    const std::optional<consensus::HandOver>& handover = *fitted;
+    const std::optional<consensus::SetClaim>& handover = *fitted;
     // A member that is given back needs none of its ports.
     const bool stays = !handover || handover->claim == VolumeClaim::adopting;
     tasks_.run([this, reply, limit, applicant, handover, stays, member = request.member,
@@ -303,13 +303,13 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
             refusal = closed_way_to(applicant.address, layout_, options_, view);
         return std::function<void()>([this, reply, limit, applicant, handover, refusal] {
             if (!refusal.empty()) return reply({refusal, applicant.is_unattended});
-            if (handover) return hand_over(*handover, applicant.address, reply);
+            if (handover) return set_claim(*handover, applicant.address, reply);
             admit(applicant, limit, reply);
         });
     });
 }
 
-void Door::hand_over(const consensus::HandOver& change, const std::string& address,
+void Door::set_claim(const consensus::SetClaim& change, const std::string& address,
                      const Reply& reply) {
     const auto handed = [this, change, address, reply](const consensus::ChangeReply& ended) {
         const auto* refusal = std::get_if<Refused>(&ended.outcome);

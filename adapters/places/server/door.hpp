@@ -1,4 +1,4 @@
-// The port at which a server takes the letters and commands of other servers, and machines that
+// The port at which a server takes the messages and commands of other servers, and machines that
 // want to join. It also answers the agent and commands of its own machine, on a unix socket.
 // adapters/servers/calls.hpp has the other end of each.
 #pragma once
@@ -35,7 +35,7 @@ class Door {
     void answer_stranger(const http::Call& call, const http::Respond& respond);
     void check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
                          const Reply& reply);
-    void hand_over(const consensus::HandOver& change, const std::string& address,
+    void set_claim(const consensus::SetClaim& change, const std::string& address,
                    const Reply& reply);
     void admit(const consensus::Applicant& applicant, Span unresponsive_after, const Reply& reply);
 

@@ -49,9 +49,9 @@ constexpr std::uintmax_t room_min_mib = 128;
 
 // A machine that is no server yet. It holds the ports that it will need, so that a server can try
 // them, and answers other machines that it has no cluster either.
-class Lobby {
+class JoinListener {
   public:
-    explicit Lobby(Token token) : token_(std::move(token)) {}
+    explicit JoinListener(Token token) : token_(std::move(token)) {}
 
     Result<void> open(const ServerOptions& options) {
         const Ports ports(options.port_base);
@@ -62,7 +62,7 @@ class Lobby {
         QUORATE_TRY(hold_port(address, ports.door));
 
         std::error_code none;
-        const Scratch pki(scratch_path(std::filesystem::temp_directory_path(none), "lobby"));
+        const Scratch pki(scratch_path(std::filesystem::temp_directory_path(none), "join"));
         QUORATE_TRY(pki::ensure_pki(pki.path(), agent::loopback_names));
         peer::CurrentPem pem({pki / "ca.crt", pki / "peer.crt", pki / "peer.key"},
                              peer::End::server);
@@ -128,7 +128,7 @@ Result<Answered<Reply>> ask_door(const DoorUrl& door, const std::string& cas, co
 }
 
 // One door, and what it has said to a Hello.
-struct Knock {
+struct HelloExchange {
     std::string named;
     DoorUrl door = {};  // with its address
     Result<Answered<consensus::HelloReply>> answer = unavailable("", "");
@@ -139,7 +139,7 @@ bool is_loopback(const std::string& address) {
 }
 
 // `bind`: as in ServerOptions.
-Knock knock_at(const std::string& named, const Token& token, const std::string& bind) {
+HelloExchange send_hello(const std::string& named, const Token& token, const std::string& bind) {
     const DoorUrl door = parse_door(named, 0).value_or(DoorUrl{});
     const auto address = resolve(door.host);
     if (!address) return {named, door, tl::unexpected(address.error())};
@@ -152,49 +152,51 @@ Knock knock_at(const std::string& named, const Token& token, const std::string& 
 }
 
 // Anybody may claim to have a cluster, since that only prevents a founding.
-DoorAnswer answer_of(const Knock& knock, std::uint64_t own_boot) {
-    if (!knock.answer) return DoorAnswer::silent;
-    if (!knock.answer->reply.cluster.empty()) return DoorAnswer::has_cluster;
-    if (!knock.answer->is_proven) return DoorAnswer::silent;
-    return knock.answer->reply.boot == own_boot ? DoorAnswer::is_self : DoorAnswer::has_no_cluster;
+DoorAnswer answer_of(const HelloExchange& exchange, std::uint64_t own_boot) {
+    if (!exchange.answer) return DoorAnswer::silent;
+    if (!exchange.answer->reply.cluster.empty()) return DoorAnswer::has_cluster;
+    if (!exchange.answer->is_proven) return DoorAnswer::silent;
+    return exchange.answer->reply.boot == own_boot ? DoorAnswer::is_self
+                                                   : DoorAnswer::has_no_cluster;
 }
 
 // A port is also closed while its etcd or agent restarts, and the server learns of that late. So a
 // firewall is blamed only if the server still says that it serves when it must know better.
-Result<void> check_ports_of_door(const Knock& knock, const Token& token,
+Result<void> check_ports_of_door(const HelloExchange& exchange, const Token& token,
                                  const ServerOptions& options) {
-    const auto closed_port = [&](const Knock& asked) {
+    const auto closed_port = [&](const HelloExchange& asked) {
         return asked.answer && asked.answer->reply.serves
                    ? first_closed_port(asked.door.host, ports_of_replica(options))
                    : std::nullopt;
     };
-    if (!closed_port(knock)) return {};
+    if (!closed_port(exchange)) return {};
     const std::chrono::microseconds next_probe(AgentKeeper::service_age_max.us);
     std::this_thread::sleep_for(next_probe);  // no event says that the other server has probed
-    const auto closed = closed_port(knock_at(knock.named, token, options.bind));
+    const auto closed = closed_port(send_hello(exchange.named, token, options.bind));
     if (!closed) return {};
-    return refused("this machine cannot connect to " + with_port(knock.door.host, *closed) +
+    return refused("this machine cannot connect to " + with_port(exchange.door.host, *closed) +
                        "; open that port",
-                   knock.named);
+                   exchange.named);
 }
 
-Result<void> check_hello(const Knock& knock, const Token& token, const ServerOptions& options) {
-    const consensus::HelloReply& hello = knock.answer->reply;
+Result<void> check_hello(const HelloExchange& exchange, const Token& token,
+                         const ServerOptions& options) {
+    const consensus::HelloReply& hello = exchange.answer->reply;
     const std::string renew = "run quorate token create on that server";
-    if (!knock.answer->is_proven) {
+    if (!exchange.answer->is_proven) {
         const bool is_foreign = !token.cluster.empty() && token.cluster != hello.cluster &&
                                 is_cluster_name(hello.cluster);
         return refused(is_foreign ? "the token is of cluster " + token.cluster +
                                         ", and this server is of " + hello.cluster + "; " + renew
                                   : "the token is wrong, or was replaced; " + renew,
-                       knock.named);
+                       exchange.named);
     }
     const Instant own = clock::wall();
     if (own < hello.wall - clock_difference_max || own > hello.wall + clock_difference_max)
         return refused("its clock says " + utc_text(hello.wall) + ", and that of this machine " +
                            utc_text(own) + "; set the clocks, or certificates will be refused",
-                       knock.named);
-    QUORATE_TRY(check_ports_of_door(knock, token, options));
+                       exchange.named);
+    QUORATE_TRY(check_ports_of_door(exchange, token, options));
     const Ports ports(options.port_base);
     // That server may have failed a moment ago, and then it is soon no longer named.
     for (const auto& [replica, address] : hello.others)
@@ -202,18 +204,18 @@ Result<void> check_hello(const Knock& knock, const Token& token, const ServerOpt
             return unavailable("this machine cannot connect to another server at " +
                                    with_port(address, ports.door) +
                                    "; start that server, or open that port",
-                               knock.named);
+                               exchange.named);
     return {};
 }
 
 // A door that knows the token comes first: another machine may be at a remembered address.
-const Knock& best_of(const std::vector<Knock>& knocks) {
-    const auto rank = [](const Knock& knock) {
-        const bool has_cluster = knock.answer && !knock.answer->reply.cluster.empty();
-        return std::tuple(has_cluster, has_cluster && knock.answer->is_proven,
-                          has_cluster && knock.answer->reply.serves);
+const HelloExchange& best_of(const std::vector<HelloExchange>& exchanges) {
+    const auto rank = [](const HelloExchange& exchange) {
+        const bool has_cluster = exchange.answer && !exchange.answer->reply.cluster.empty();
+        return std::tuple(has_cluster, has_cluster && exchange.answer->is_proven,
+                          has_cluster && exchange.answer->reply.serves);
     };
-    return *std::ranges::max_element(knocks, {}, rank);
+    return *std::ranges::max_element(exchanges, {}, rank);
 }
 
 // A refusal says that the input is wrong, so systemd does not repeat the start. But a start at boot
@@ -225,19 +227,19 @@ Result<Value> passing_if(bool is_unattended, Result<Value> result) {
 }
 
 // The reply has a chosen proposal.
-Result<consensus::JoinReply> ask_to_join(const Knock& knock, const Token& token,
+Result<consensus::JoinReply> ask_to_join(const HelloExchange& exchange, const Token& token,
                                          const ServerOptions& options,
                                          const consensus::JoinRequest& request) {
-    QUORATE_TRY(passing_if(request.is_unattended, check_hello(knock, token, options)));
-    const auto answered = ask_door<consensus::JoinReply>(knock.door, knock.answer->reply.cas, token,
-                                                         {request}, join_deadline);
+    QUORATE_TRY(passing_if(request.is_unattended, check_hello(exchange, token, options)));
+    const auto answered = ask_door<consensus::JoinReply>(exchange.door, exchange.answer->reply.cas,
+                                                         token, {request}, join_deadline);
     if (!answered && answered.error().kind == FailureKind::refused)
         return tl::unexpected(answered.error());
     // The request may be repeated: the same id gets the same replica.
-    if (!answered) return unavailable(answered.error().what, knock.named);
+    if (!answered) return unavailable(answered.error().what, exchange.named);
     const consensus::JoinReply& reply = answered->reply;
-    if (reply.is_passing) return unavailable(reply.refusal, knock.named);
-    if (!reply.chosen) return refused(reply.refusal, knock.named);
+    if (reply.is_passing) return unavailable(reply.refusal, exchange.named);
+    if (!reply.chosen) return refused(reply.refusal, exchange.named);
     return reply;
 }
 
@@ -298,7 +300,7 @@ class FirstStart {
           options_(std::move(options)),
           token_(std::move(token)),
           clients_(std::move(clients)),
-          lobby_(token_) {}
+          listener_(token_) {}
 
     Result<StartOutcome> run(const std::function<void(const std::string&)>& print_line) {
         const bool is_unattended = rejoins_by_itself(start_, facts_);
@@ -308,11 +310,11 @@ class FirstStart {
         QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
         QUORATE_TRY(machine::check_quota_is_named_once(setup.assigned, setup.choices));
         QUORATE_TRY(machine::check_quota_fits_disk({}, setup.choices, layout_.root()));
-        QUORATE_TRY(passing_if(is_unattended, lobby_.open(options_)));
+        QUORATE_TRY(passing_if(is_unattended, listener_.open(options_)));
 
         const Instant began = clock::since_boot();
-        for (bool has_printed = false;; lobby_.serve_for(asking_pause)) {
-            const std::vector<Knock> knocks = knock_at_all();
+        for (bool has_printed = false;; listener_.serve_for(asking_pause)) {
+            const std::vector<HelloExchange> exchanges = send_hello_to_all();
             const Span waited = clock::since_boot() - began;
             const StartVerdict verdict = judge_start(facts_);
             if (verdict == StartVerdict::refuse_called) return refusal_of_a_call();
@@ -320,7 +322,7 @@ class FirstStart {
             if (verdict == StartVerdict::found) return found(setup);
 
             const Result<StartOutcome> joined =
-                verdict == StartVerdict::join ? join(knocks) : why_waiting(knocks);
+                verdict == StartVerdict::join ? join(exchanges) : why_waiting(exchanges);
             const bool is_expected = start_.founds || verdict == StartVerdict::join;
             if (joined || joined.error().kind != FailureKind::unavailable ||
                 waited >=
@@ -332,18 +334,19 @@ class FirstStart {
     }
 
   private:
-    std::vector<Knock> knock_at_all() {
-        std::vector<std::future<Knock>> asked;
+    std::vector<HelloExchange> send_hello_to_all() {
+        std::vector<std::future<HelloExchange>> asked;
         for (const std::string& named : options_.doors)
-            asked.push_back(std::async(std::launch::async, knock_at, named, token_, options_.bind));
-        std::vector<Knock> knocks;
+            asked.push_back(
+                std::async(std::launch::async, send_hello, named, token_, options_.bind));
+        std::vector<HelloExchange> exchanges;
         facts_.doors.clear();
-        for (std::future<Knock>& one : asked) {
-            knocks.push_back(lobby_.serve_until(std::move(one)));
-            facts_.doors.push_back(answer_of(knocks.back(), lobby_.boot()));
+        for (std::future<HelloExchange>& one : asked) {
+            exchanges.push_back(listener_.serve_until(std::move(one)));
+            facts_.doors.push_back(answer_of(exchanges.back(), listener_.boot()));
         }
-        facts_.is_called = lobby_.is_called();
-        return knocks;
+        facts_.is_called = listener_.is_called();
+        return exchanges;
     }
 
     Result<StartOutcome> refusal_of_a_call() const {
@@ -360,31 +363,32 @@ class FirstStart {
                " on each, and then run quorate server --cluster-init --from STORE on one";
     }
 
-    Result<StartOutcome> why_waiting(const std::vector<Knock>& knocks) const {
+    Result<StartOutcome> why_waiting(const std::vector<HelloExchange>& exchanges) const {
         const std::string step = "; start it, open its port, or name another server with --server";
-        for (const Knock& knock : knocks)
-            if (!knock.answer)
-                return unavailable("does not answer (" + knock.answer.error().what + ")" + step +
+        for (const HelloExchange& exchange : exchanges)
+            if (!exchange.answer)
+                return unavailable("does not answer (" + exchange.answer.error().what + ")" + step +
                                        (facts_.was_a_server ? ". " + step_to_backup() : ""),
-                                   knock.named);
-        if (knocks.empty())
+                                   exchange.named);
+        if (exchanges.empty())
             return unavailable(
                 "is empty, and this machine was the only server of its cluster; mount its disk. " +
                     step_to_backup(),
                 layout_.root());
         if (facts_.was_a_server)
             return unavailable("has no cluster either; mount its disk. " + step_to_backup(),
-                               knocks.front().named);
+                               exchanges.front().named);
         return unavailable(
             "has no cluster yet; the first machine that --server names founds it, "
             "with --cluster-init",
-            knocks.front().named);
+            exchanges.front().named);
     }
 
-    Result<StartOutcome> join(const std::vector<Knock>& knocks) {
-        const Knock& knock = best_of(knocks);
-        if (start_.check_members && knock.answer->is_proven && !knock.answer->reply.members.empty())
-            QUORATE_TRY(start_.check_members(knock.answer->reply.members));
+    Result<StartOutcome> join(const std::vector<HelloExchange>& exchanges) {
+        const HelloExchange& exchange = best_of(exchanges);
+        if (start_.check_members && exchange.answer->is_proven &&
+            !exchange.answer->reply.members.empty())
+            QUORATE_TRY(start_.check_members(exchange.answer->reply.members));
         const consensus::JoinRequest request{options_.name,
                                              id_,
                                              advertised_address(options_),
@@ -393,10 +397,10 @@ class FirstStart {
                                              {},
                                              start_.member,
                                              rejoins_by_itself(start_, facts_)};
-        const consensus::JoinReply reply = QUORATE_TRY(lobby_.serve_until(std::async(
-            std::launch::async, [&] { return ask_to_join(knock, token_, options_, request); })));
+        const consensus::JoinReply reply = QUORATE_TRY(listener_.serve_until(std::async(
+            std::launch::async, [&] { return ask_to_join(exchange, token_, options_, request); })));
         const auto self = server_with_id(reply.chosen->state, id_);
-        if (!self) return refused("has not listed this server", knock.named);
+        if (!self) return refused("has not listed this server", exchange.named);
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
             QUORATE_TRY(write_joined_server(filled, *self, options_, reply));
             if (start_.member) QUORATE_TRY(agent::write_unpublished_member(filled, *start_.member));
@@ -441,7 +445,7 @@ class FirstStart {
     const std::vector<pki::NamedClient> clients_;  // of the server that this machine was
     const consensus::ServerId id_{random_number()};
     process::EtcdBinary etcd_;
-    Lobby lobby_;
+    JoinListener listener_;
 };
 
 Result<ServerOptions> with_defaults(ServerOptions options) {
@@ -515,14 +519,14 @@ Result<void> write_first_files(const machine::Layout& layout, const ServerOption
 
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
                                           const consensus::JoinRequest& request) {
-    std::vector<Knock> knocks;
+    std::vector<HelloExchange> exchanges;
     for (const std::string& named : options.doors) {
-        knocks.push_back(knock_at(named, token, options.bind));
-        if (knocks.back().answer && knocks.back().answer->is_proven) break;
+        exchanges.push_back(send_hello(named, token, options.bind));
+        if (exchanges.back().answer && exchanges.back().answer->is_proven) break;
     }
-    if (knocks.empty() || !best_of(knocks).answer)
+    if (exchanges.empty() || !best_of(exchanges).answer)
         return unavailable("none answers; start their units", "the other servers");
-    return ask_to_join(best_of(knocks), token, options, request);
+    return ask_to_join(best_of(exchanges), token, options, request);
 }
 
 Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,

@@ -11,7 +11,7 @@ namespace quorate::servers {
 namespace {
 
 // The receiver syncs before it answers.
-constexpr Span letter_deadline = seconds(2);
+constexpr Span batch_deadline = seconds(2);
 constexpr Span seek_period = seconds(2);
 constexpr Span sync_retry_period = seconds(2);
 // Longer than the pause between two polls.
@@ -153,7 +153,7 @@ std::vector<Ordinal> Replication::recipients() const {
 // The consensus allows for lost messages, and newer ones say more.
 void Replication::enqueue(Ordinal to, const consensus::Message& message) {
     std::deque<consensus::Message>& waiting = outboxes_[to].waiting;
-    if (waiting.size() == letter_messages_max) waiting.pop_front();
+    if (waiting.size() == batch_messages_max) waiting.pop_front();
     waiting.push_back(message);
 }
 
@@ -161,17 +161,17 @@ void Replication::send(Ordinal to) {
     Outbox& outbox = outboxes_.at(to);
     const std::string* known = contacts_.addresses().find(to);
     if (outbox.is_under_way || outbox.waiting.empty() || known == nullptr) return;
-    consensus::Letter letter{greeting(), {}};
+    consensus::MessageBatch batch{greeting(), {}};
     for (consensus::Message& message : std::exchange(outbox.waiting, {}))
-        if (!may_be_a_copy()) letter.messages.push_back({std::move(message)});
+        if (!may_be_a_copy()) batch.messages.push_back({std::move(message)});
     // Machines may have swapped their addresses. Whichever answers is then found at its new one.
     if (!outbox.client)
         outbox.client = std::make_shared<DoorClient>(layout_, self_.replica, std::nullopt);
     outbox.is_under_way = true;
-    tasks_.run([this, to, client = outbox.client, bytes = wire::encode({std::move(letter)}),
+    tasks_.run([this, to, client = outbox.client, bytes = wire::encode({std::move(batch)}),
                 door = DoorUrl{*known, Ports(options_.port_base).door}] {
         return std::function<void()>(
-            [this, to, door, answer = client->post(door, letter_path, bytes, letter_deadline)] {
+            [this, to, door, answer = client->post(door, batch_path, bytes, batch_deadline)] {
                 Outbox& used = outboxes_.at(to);
                 used.is_under_way = false;
                 if (const auto doubt = used.client->doubt())
@@ -189,14 +189,14 @@ void Replication::seek() {
     const auto again = [this] { seek_timer_.set(seek_period, [this] { seek(); }); };
     const consensus::ServerView now = view();
     if (now.is_confirmed && now.answering.size() >= now.state->servers.size()) return again();
-    tasks_.run([this, again, bytes = wire::encode({consensus::Letter{greeting(), {}}})] {
+    tasks_.run([this, again, bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
         std::map<std::string, Result<std::string>> answers;
         for (const std::string& named : options_.doors) {
             auto door = parse_door(named, Ports(options_.port_base).door);
             const auto address = door ? resolve(door->host) : tl::unexpected(door.error());
             if (!address) continue;
             answers[*address] = DoorClient(layout_, self_.replica, std::nullopt)
-                                    .post({*address, door->port}, letter_path, bytes, seconds(1));
+                                    .post({*address, door->port}, batch_path, bytes, seconds(1));
         }
         return std::function<void()>([this, again, answers] {
             for (const auto& [address, answer] : answers)
@@ -217,14 +217,14 @@ consensus::Reception Replication::meet(const consensus::Greeting& from,
     return reception;
 }
 
-consensus::Receipt Replication::receive(const consensus::Letter& letter,
+consensus::Receipt Replication::receive(const consensus::MessageBatch& batch,
                                         const std::string& seen_at) {
     consensus::Reception reception = consensus::Reception::duplicate;
-    if (is_valid(letter.from) && letter.from.boot != boot_) reception = meet(letter.from, seen_at);
+    if (is_valid(batch.from) && batch.from.boot != boot_) reception = meet(batch.from, seen_at);
     if (reception == consensus::Reception::welcome && !may_be_a_copy())
-        for (const consensus::Posted& posted : letter.messages)
+        for (const consensus::Posted& posted : batch.messages)
             if (participant_)
-                carry_out(participant_->receive(letter.from.server.replica, posted.message,
+                carry_out(participant_->receive(batch.from.server.replica, posted.message,
                                                 clock::since_boot()));
     hooks_.changed();
     return {greeting(), reception, contacts_.working_addresses(clock::since_boot())};
@@ -258,13 +258,13 @@ consensus::Greeting Replication::greeting() const {
     consensus::GrowthCounts counts;
     if (participant_ && participant_->acceptor().accepted)
         counts = growth_of(*participant_->acceptor().accepted);
-    return {self_, boot_, counts.takeovers, advertised_address(options_), counts.reconfigurations};
+    return {self_, boot_, counts.give_ups, advertised_address(options_), counts.reconfigurations};
 }
 
 consensus::OwnSide Replication::own_side() const {
     if (!participant_) return {nullptr, 0, has_met_a_split_};
     const auto& accepted = participant_->acceptor().accepted;
-    return {state(), accepted ? accepted->rank.takeovers : 0,
+    return {state(), accepted ? accepted->rank.give_ups : 0,
             has_met_a_split_ || (state() != nullptr && participant_->missing().empty()),
             &participant_->acceptor()};
 }

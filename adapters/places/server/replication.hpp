@@ -1,5 +1,5 @@
 // Runs this server's part in the consensus (core/consensus): it syncs the acceptor, and exchanges
-// letters with the other servers. It decides nothing itself.
+// messages with the other servers. It decides nothing itself.
 //
 // To be used only on the thread of its loop, which also does the syncs.
 #pragma once
@@ -41,7 +41,7 @@ class Replication {
     std::uint64_t boot() const { return boot_; }
 
     void submit(consensus::Change change, Span within, Ended ended);
-    consensus::Receipt receive(const consensus::Letter& letter, const std::string& seen_at);
+    consensus::Receipt receive(const consensus::MessageBatch& batch, const std::string& seen_at);
     void note_voter(MemberId voter);
     void address_is(Ordinal replica, const std::string& address);
 

@@ -17,7 +17,7 @@
 #include "adapters/servers/network.hpp"
 #include "adapters/servers/store.hpp"
 #include "core/base/limits.hpp"
-#include "core/consensus/hand_over.hpp"
+#include "core/consensus/set_claim.hpp"
 
 namespace quorate::servers {
 namespace {

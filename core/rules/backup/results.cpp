@@ -36,7 +36,7 @@ void count_attempt(BackupRetry& retry, bool has_failed, BackoffBounds pauses, In
     retry.at = now + backoff(pauses, retry.failures);
 }
 
-void break_chain(FollowedChain& chain, BackupOutcome why) {
+void break_chain(CurrentChain& chain, BackupOutcome why) {
     if (!chain.broken) chain.broken = why;
 }
 
@@ -57,7 +57,7 @@ void note_stored(BackupRun& run, Instant until) {
 void fold_read(BackupRun& run, BackupOutcome outcome, Span took) {
     using enum BackupOutcome;
     const Instant now = run.facts.now;
-    FollowedChain& chain = run.chain;
+    CurrentChain& chain = run.chain;
     run.store_tasks_since_read = 0;
     run.has_last_changes = run.facts.stop_requested;
     run.is_connected = outcome != failed && outcome != member_behind;
@@ -94,7 +94,7 @@ void fold_store_write(BackupRun& run, bool has_failed) {
 
 void fold_proof(BackupRun& run, const BackupResult& result) {
     using enum BackupOutcome;
-    FollowedChain& chain = run.chain;
+    CurrentChain& chain = run.chain;
     count_attempt(run.retry.proof, result.outcome == failed, proof_pauses, run.facts.now);
     if (result.outcome == failed) return;
     if (result.outcome != done && result.outcome != unfinished)

@@ -10,7 +10,7 @@
 #include "adapters/etcd/user_admin.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
-#include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/install.hpp"
 

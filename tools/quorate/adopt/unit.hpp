@@ -7,7 +7,7 @@
 #include <string>
 
 #include "adapters/config/owners_etcd.hpp"
-#include "core/rules/handover.hpp"
+#include "core/rules/server_adoption.hpp"
 #include "tools/quorate/server/service.hpp"
 
 namespace quorate::cli {

@@ -7,7 +7,7 @@
 #include "adapters/checkup/survey.hpp"
 #include "core/rules/checkup/adoptable.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "core/rules/takeover.hpp"
+#include "core/rules/pod_adoption.hpp"
 #include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/checkup/check.hpp"
 #include "tools/quorate/kubernetes/former_release.hpp"
@@ -52,7 +52,7 @@ std::string obstacle_in(const FormerRelease& release, const Cluster& cluster) {
 // What the chart cannot find out by itself where it is only rendered.
 Json values_to_add(const PodAdoptionPlan& plan, std::uint32_t replicas) {
     const MemberStatus& status = plan.etcd.members.front().status;
-    Json own = {{"adopt", takeover_token(status.cluster_id, replicas)},
+    Json own = {{"adopt", adoption_token(status.cluster_id, replicas)},
                 {"etcd", minor_text(status.version)}};
     if (!plan.release.selects_by_component) own["selector"] = "before-9.0";
     // Under any other constraint, OpenShift has left the pod the user of its image.

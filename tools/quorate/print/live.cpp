@@ -103,7 +103,7 @@ Live::~Live() {
     }
     ending_changed_.notify_all();
     drawer_.join();
-    for (auto& [ordinal, one] : follows_) {
+    for (auto& [ordinal, one] : streams_) {
         one->client->stop_following();
         one->thread.join();
     }
@@ -117,7 +117,7 @@ void Live::print_line(const std::string& line) {
     keep_newest(own_events_);
 }
 
-void Live::follow(Follow& self, Ordinal replica) {
+void Live::follow(DecisionStream& self, Ordinal replica) {
     // The reason for the end does not matter: draw_until_ended() connects again to agents that run.
     (void)self.client->follow(self.last, [&](const api::Explained& decision) {
         self.last = decision.seq;
@@ -131,14 +131,14 @@ void Live::follow(Follow& self, Ordinal replica) {
 
 void Live::follow_those_that_are_there() {
     for (const Ordinal ordinal : reachable(layout_)) {
-        std::unique_ptr<Follow>& one = follows_[ordinal.value];
+        std::unique_ptr<DecisionStream>& one = streams_[ordinal.value];
         if (one && !one->over) continue;
         EventSeq last;
         if (one) {
             one->thread.join();
             last = one->last;
         }
-        one = std::make_unique<Follow>();
+        one = std::make_unique<DecisionStream>();
         one->last = last;
         one->client = std::make_unique<api::Client>(layout_.socket(ordinal));
         one->thread = std::thread([this, self = one.get(), ordinal] { follow(*self, ordinal); });

@@ -58,7 +58,7 @@ class Live {
     void note_stop() { is_stopping_ = true; }
 
   private:
-    struct Follow {
+    struct DecisionStream {
         std::unique_ptr<api::Client> client;
         std::thread thread;
         EventSeq last;  // shown
@@ -67,7 +67,7 @@ class Live {
 
     void draw_until_ended();
     void follow_those_that_are_there();
-    void follow(Follow& self, Ordinal replica);
+    void follow(DecisionStream& self, Ordinal replica);
     void read_journals();
     void draw(const std::string& status);
 
@@ -85,7 +85,7 @@ class Live {
     std::vector<LiveEvent> journal_events_;
     Instant events_since_;
     Instant next_reading_;
-    std::map<std::uint32_t, std::unique_ptr<Follow>> follows_;
+    std::map<std::uint32_t, std::unique_ptr<DecisionStream>> streams_;
     std::thread drawer_;
 };
 

@@ -31,8 +31,9 @@ std::vector<Ordinal> agents_to_ask(const ClusterStatus& status) {
 }
 
 // Asks one agent after the other until one has answered. Asking twice is asking once.
-Result<void> hand_over(Remote& target, const std::function<Result<std::string>(Ordinal)>& ask,
-                       const std::function<bool(const OperationReport&)>& has_arrived) {
+Result<void> submit_to_an_agent(Remote& target,
+                                const std::function<Result<std::string>(Ordinal)>& ask,
+                                const std::function<bool(const OperationReport&)>& has_arrived) {
     const std::string see_status = "; see " + target.command("status");
     std::string silence;
     std::size_t attempts = 0;
@@ -124,7 +125,7 @@ Exit run_operation(Remote& target, const Operation& request, Span timeout) {
 Result<void> request_operation(Remote& target, const Operation& request) {
     const std::string text = agent::request_text(request);
     QUORATE_TRY(agent::request_in(text));
-    return hand_over(
+    return submit_to_an_agent(
         target, [&](Ordinal agent) { return target.request(agent, text); },
         [&](const OperationReport& report) { return report.operation.id == request.id; });
 }
@@ -202,7 +203,7 @@ Result<std::optional<Operation>> last_operation(Remote& target) {
 }
 
 Result<void> cancel_operation(Remote& target, OperationId id) {
-    return hand_over(
+    return submit_to_an_agent(
         target, [&](Ordinal agent) { return target.cancel(agent, id); },
         [&](const OperationReport& report) {
             return report.operation.id == id && report.operation.stage >= OperationStage::reverting;

@@ -171,25 +171,25 @@ Exit give_up_servers(const machine::Layout& layout, const std::vector<std::strin
     const auto view = current_view(layout);
     if (!view) return view.error();
     const consensus::SharedState& state = *view->state;
-    consensus::TakeOver takeover;
+    consensus::GiveUpAcceptors give_up;
     for (const std::string& name : names) {
         const auto server = server_named(state, name);
         if (!server) return no_such_server(state, name);
-        takeover.lost.push_back(server->replica);
+        give_up.lost.push_back(server->replica);
     }
-    std::ranges::sort(takeover.lost);
+    std::ranges::sort(give_up.lost);
     ServerRemote target(layout);
-    const std::string lost = servers::names_of_servers(state, takeover.lost);
+    const std::string lost = servers::names_of_servers(state, give_up.lost);
     // A command that was killed may have had its effect, also while this one runs.
     const auto has_happened = [&] {
         const auto now = servers::ask_view(layout);
-        return now && consensus::are_given_up(takeover.lost, *now);
+        return now && consensus::are_given_up(give_up.lost, *now);
     };
-    const auto refusal = target.refusal_of_give_up(takeover.lost, *view);
+    const auto refusal = target.refusal_of_give_up(give_up.lost, *view);
     if (refusal && !has_happened()) return fail(Exit::refused, *refusal);
     bool is_repeated = refusal.has_value();
     if (!is_repeated) {
-        const auto after = servers::make_change(layout, takeover, roster_deadline);
+        const auto after = servers::make_change(layout, give_up, roster_deadline);
         if (!after && !has_happened())
             return not_changed(target, "giving up " + lost, after.error());
         is_repeated = !after;

@@ -21,7 +21,7 @@
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/server/service.hpp"
 #include "tools/quorate/up/supervise.hpp"

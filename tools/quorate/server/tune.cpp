@@ -23,7 +23,7 @@ DiskSpeeds disk_speeds_in(const ClusterStatus& status, const agent::Choices& cho
     return speeds;
 }
 
-Exit hand_over_leadership(MachineRemote& target, const ClusterStatus& status, MemberId to) {
+Exit transfer_leadership(MachineRemote& target, const ClusterStatus& status, MemberId to) {
     const auto leader = target.member(MemberChoice::leader);
     if (!leader) return target.print_failure(leader.error());
     const std::string name =
@@ -55,8 +55,8 @@ Exit tune_for_slow_disks(const machine::Layout& layout, Span timeout) {
     if (!setup) return fail(Exit::failed, setup.error());
 
     const SlowDiskPlan plan = plan_for_slow_disks(disk_speeds_in(*status, setup->choices));
-    if (const auto* hand_over = std::get_if<HandOverLeadership>(&plan))
-        return hand_over_leadership(*target, *status, hand_over->to);
+    if (const auto* transfer = std::get_if<LeadershipTransfer>(&plan))
+        return transfer_leadership(*target, *status, transfer->to);
     if (const auto* raise = std::get_if<RaiseElectionTimeout>(&plan))
         return raise_election_timeout(*target, *status, raise->to, timeout);
     return Exit::ok;

@@ -12,7 +12,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/adopt/new_member.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
@@ -103,8 +103,8 @@ Exit print_next_command(const AdoptArguments& arguments, const AdoptionPlan& pla
     return Exit::ok;
 }
 
-Result<HandoverRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    HandoverRequest request{.access = with_absolute_paths(arguments.access),
+Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    AdoptionRequest request{.access = with_absolute_paths(arguments.access),
                             .port_base = static_cast<std::uint16_t>(arguments.port_base)};
     if (!arguments.join_token.empty())
         request.join_token =
@@ -120,13 +120,13 @@ Result<HandoverRequest> request_to_apply(const AdoptArguments& arguments, const 
                    "--token");
 }
 
-Result<HandoverRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
+Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
     if (!present(unit.drop_in()) && !present(home_at(arguments.dir).adopted_members()))
         return refused(
             "is not adopted, so there is nothing to undo; if quorate server list has it on another "
             "machine, repeat the quorate adopt apply that was interrupted, and undo that",
             unit.name());
-    return HandoverRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
+    return AdoptionRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
 }
 
 tl::expected<machine::FileLock, Exit> lock_for_change(const EtcdUnit& unit) {

@@ -241,19 +241,19 @@ TEST_F(ThreeAcceptors, KeepAllReplicasWhenThoseThatWouldStayAreNoMajority) {
     EXPECT_TRUE(is_done(group.ask(0, group.next_record(0, 0b111))));
 }
 
-TEST_F(ThreeAcceptors, RefuseATakeoverWhileAMajorityAnswers) {
+TEST_F(ThreeAcceptors, RefuseAGiveUpWhileAMajorityAnswers) {
     cut_off(0b100);
-    EXPECT_EQ(refusal(group.ask(0, TakeOver{{Ordinal{2}}})), Refusal::precondition);
+    EXPECT_EQ(refusal(group.ask(0, GiveUpAcceptors{{Ordinal{2}}})), Refusal::precondition);
 }
 
-TEST_F(ThreeAcceptors, RefuseATakeoverThatLeavesOutASilentReplica) {
+TEST_F(ThreeAcceptors, RefuseAGiveUpThatLeavesOutASilentReplica) {
     cut_off(0b110);
-    EXPECT_EQ(refusal(group.ask(0, TakeOver{{Ordinal{2}}})), Refusal::precondition);
+    EXPECT_EQ(refusal(group.ask(0, GiveUpAcceptors{{Ordinal{2}}})), Refusal::precondition);
 }
 
-TEST_F(ThreeAcceptors, FollowATakeoverThoughTheLostOnesHaveWrittenMore) {
+TEST_F(ThreeAcceptors, FollowAGiveUpThoughTheLostOnesHaveWrittenMore) {
     cut_off(0b110);
-    ASSERT_TRUE(is_done(group.ask(0, TakeOver{{Ordinal{1}, Ordinal{2}}})));
+    ASSERT_TRUE(is_done(group.ask(0, GiveUpAcceptors{{Ordinal{1}, Ordinal{2}}})));
     for (int i = 0; i < 20; ++i)
         ASSERT_TRUE(is_done(group.ask(1, group.next_record(1, 0b111))));
     const auto taken_over = group.at(0).state()->record;

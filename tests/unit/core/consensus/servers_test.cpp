@@ -162,7 +162,7 @@ TEST(Contacts, HearsayReplacesOnlyTheAddressOfASilentServer) {
 TEST(Contacts, ServersThatWereGivenUpFollowOnlyWithoutAQuorumOfTheirOwn) {
     Contacts contacts(Ordinal{1}, {}, start);
     Greeting survivor = greeting_of("a");
-    survivor.takeovers = 1;
+    survivor.give_ups = 1;
     const OwnSide with_quorum{nullptr, 0, true};
     EXPECT_EQ(contacts.meet(survivor, "10.0.0.1", with_quorum, start), Reception::split);
     EXPECT_FALSE(removal_counts(survivor, with_quorum));

@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "core/rules/checkup/adoptable.hpp"
-#include "core/rules/handover.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/readiness.hpp"
+#include "core/rules/server_adoption.hpp"
 #include "tests/unit/core/world.hpp"
 
 namespace quorate::test::adoption {
@@ -130,17 +130,17 @@ TEST(Adoption, EachReasonAgainstItRefusesIt) {
 // --- The steps of a handover, for all facts ------------------------------------------------------
 
 template <class Claim>
-void whenever_the_step_is(HandoverStep step, Claim holds) {
+void whenever_the_step_is(ServerAdoptionStep step, Claim holds) {
     std::size_t cases = 0;
     for (unsigned bits = 0; bits < 3U << 14; ++bits) {
         const auto bit = [bits](unsigned number) { return (bits >> number & 1) != 0; };
         const auto manager = [&](unsigned n) { return bit(n) ? Manager::quorate : Manager::owner; };
-        const HandoverFacts facts{manager(0), manager(1), static_cast<Manager>(bits >> 14),
-                                  bit(2),     bit(3),     bit(4),
-                                  bit(5),     bit(6),     bit(7),
-                                  bit(8),     bit(9),     bit(10),
-                                  bit(11),    bit(12),    bit(13)};
-        if (next_handover_step(facts).step != step) continue;
+        const ServerAdoptionFacts facts{manager(0), manager(1), static_cast<Manager>(bits >> 14),
+                                        bit(2),     bit(3),     bit(4),
+                                        bit(5),     bit(6),     bit(7),
+                                        bit(8),     bit(9),     bit(10),
+                                        bit(11),    bit(12),    bit(13)};
+        if (next_server_adoption_step(facts).step != step) continue;
         ++cases;
         ASSERT_TRUE(holds(facts)) << bits;
     }
@@ -148,44 +148,44 @@ void whenever_the_step_is(HandoverStep step, Claim holds) {
 }
 
 TEST(Handover, RestartsAServingMemberOnlyIfTheOthersServeOrAPersonInsists) {
-    whenever_the_step_is(HandoverStep::restart, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::restart, [](const ServerAdoptionFacts& facts) {
         return facts.is_claimed && (!facts.own_serves || facts.others_serve || facts.is_forced);
     });
 }
 
 TEST(Handover, EndsNoEtcdButTheOwnersOnlyOneThatWasAskedToStop) {
-    whenever_the_step_is(HandoverStep::end_former_etcd, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::end_former_etcd, [](const ServerAdoptionFacts& facts) {
         return facts.has_restarted && facts.only_member_lingers && facts.running == Manager::owner;
     });
 }
 
 TEST(Handover, RestartsNoLeaderThatCanHandOver) {
-    whenever_the_step_is(HandoverStep::restart, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::restart, [](const ServerAdoptionFacts& facts) {
         return !facts.own_leads || !facts.others_serve;
     });
 }
 
 TEST(Handover, GivesNoUnitAMemberToStartWithoutItsData) {
-    whenever_the_step_is(HandoverStep::restart, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::restart, [](const ServerAdoptionFacts& facts) {
         return facts.goal == Manager::quorate || facts.has_data;
     });
 }
 
 TEST(Handover, ClaimsNoFirstMemberBeforeASnapshotIsProven) {
-    whenever_the_step_is(HandoverStep::claim, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::claim, [](const ServerAdoptionFacts& facts) {
         return facts.goal == Manager::owner || !facts.needs_snapshot;
     });
 }
 
 TEST(Handover, LetsNoRunningAgentRecordAnAdoptionThatTheUnitWouldNotKeep) {
-    whenever_the_step_is(HandoverStep::claim, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::claim, [](const ServerAdoptionFacts& facts) {
         return facts.goal == Manager::owner || facts.running != Manager::quorate ||
                facts.configured == Manager::quorate;
     });
 }
 
 TEST(Handover, FinishesAnAdoptionOnlyWithAMemberThatServesAndIsRecorded) {
-    whenever_the_step_is(HandoverStep::finish, [](const HandoverFacts& facts) {
+    whenever_the_step_is(ServerAdoptionStep::finish, [](const ServerAdoptionFacts& facts) {
         return facts.configured == facts.goal &&
                (facts.goal == Manager::owner || (facts.own_serves && facts.is_adopted));
     });

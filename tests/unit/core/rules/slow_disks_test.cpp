@@ -16,7 +16,7 @@ DiskSpeeds speeds_of(std::initializer_list<int> times, Span election_timeout = s
 const SlowDiskPlan keep = KeepTimings{};
 
 TEST(SlowDisks, AMuchFasterVoterTakesOverFromASlowLeader) {
-    EXPECT_EQ(plan_for_slow_disks(speeds_of({200, 50, 2})), SlowDiskPlan(HandOverLeadership{{3}}));
+    EXPECT_EQ(plan_for_slow_disks(speeds_of({200, 50, 2})), SlowDiskPlan(LeadershipTransfer{{3}}));
     EXPECT_EQ(plan_for_slow_disks(speeds_of({20, 1, 1})), keep);
     EXPECT_EQ(plan_for_slow_disks(speeds_of({80, 21, 21})), keep);
     EXPECT_EQ(plan_for_slow_disks(speeds_of({2, 200, 200})), keep);

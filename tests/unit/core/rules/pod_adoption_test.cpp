@@ -1,5 +1,5 @@
 // What a pod writes to the record before its agent starts, and when it refuses.
-#include "core/rules/takeover.hpp"
+#include "core/rules/pod_adoption.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,12 +9,12 @@
 namespace quorate::test::takeover {
 
 // The first pod of three that is replaced.
-TakeoverFacts first_pod() {
-    TakeoverFacts facts;
+PodAdoptionFacts first_pod() {
+    PodAdoptionFacts facts;
     facts.self = Ordinal{2};
     facts.addresses = settings().addresses;
     facts.replicas = 3;
-    facts.token = takeover_token(ClusterId{9}, 3);
+    facts.token = adoption_token(ClusterId{9}, 3);
     facts.binary = {3, 6, 16};
     facts.new_lineage = {"new"};
     facts.disk = disk(2);
@@ -26,46 +26,49 @@ TakeoverFacts first_pod() {
     return facts;
 }
 
-TakeoverStep step_of(const TakeoverFacts& facts) { return next_takeover_step(facts).step; }
+PodAdoptionStep step_of(const PodAdoptionFacts& facts) {
+    return next_pod_adoption_step(facts).step;
+}
 
-std::string claims_written(const TakeoverFacts& facts) {
-    if (step_of(facts) != TakeoverStep::write_record) return next_takeover_step(facts).because;
+std::string claims_written(const PodAdoptionFacts& facts) {
+    if (step_of(facts) != PodAdoptionStep::write_record)
+        return next_pod_adoption_step(facts).because;
     std::string text;
-    for (const auto& [replica, entry] : record_after_takeover(facts).replicas)
+    for (const auto& [replica, entry] : record_after_adoption(facts).replicas)
         text += std::string(name_of_enumerator(entry.claim)) + ":" +
                 std::to_string(entry.member_id.value) + " ";
     return text;
 }
 
 TEST(Takeover, TheFirstPodRecordsAllMembersAndARestartRepeatsNothing) {
-    TakeoverFacts facts = first_pod();
+    PodAdoptionFacts facts = first_pod();
     EXPECT_EQ("foreign:100 foreign:101 adopting:102 ", claims_written(facts));
-    facts.record = record_after_takeover(facts);
-    EXPECT_EQ(TakeoverStep::start_agent, step_of(facts));
+    facts.record = record_after_adoption(facts);
+    EXPECT_EQ(PodAdoptionStep::start_agent, step_of(facts));
 }
 
 TEST(Takeover, OnlyAQuorumSaysThatAMemberWasRemoved) {
-    TakeoverFacts facts = first_pod();
+    PodAdoptionFacts facts = first_pod();
     facts.list->members.pop_back();
     facts.disk.members.pop_back();
     EXPECT_EQ("foreign:100 foreign:101 expelled:0 ", claims_written(facts));
     facts.list.reset();
-    EXPECT_EQ(TakeoverStep::ask_members, step_of(facts));
-    facts.asked_for = takeover_patience;
+    EXPECT_EQ(PodAdoptionStep::ask_members, step_of(facts));
+    facts.asked_for = adoption_patience;
     EXPECT_EQ("foreign:100 foreign:101 adopting:102 ", claims_written(facts));
 }
 
 TEST(Takeover, ALaterPodKeepsHowFarItsMemberHadReached) {
-    TakeoverFacts facts = first_pod();
-    facts.record = record_after_takeover(facts);
+    PodAdoptionFacts facts = first_pod();
+    facts.record = record_after_adoption(facts);
     facts.self = Ordinal{0};
     facts.foreign_pods = {Ordinal{1}};
     facts.statuses = {};
-    EXPECT_EQ(LogIndex{500}, record_after_takeover(facts).replicas[Ordinal{0}].high_water.index);
+    EXPECT_EQ(LogIndex{500}, record_after_adoption(facts).replicas[Ordinal{0}].high_water.index);
 }
 
 TEST(Takeover, AfterARollbackTheMembersAreForeignAgainUnderTheirNewIds) {
-    TakeoverFacts facts = first_pod();
+    PodAdoptionFacts facts = first_pod();
     facts.record = record();
     for (ListedMember& member : facts.list->members)
         member.id.value += 100;
@@ -73,51 +76,51 @@ TEST(Takeover, AfterARollbackTheMembersAreForeignAgainUnderTheirNewIds) {
 }
 
 TEST(Takeover, ALearnerThatAnAgentHasAddedIsNoForeignMember) {
-    TakeoverFacts facts = first_pod();
+    PodAdoptionFacts facts = first_pod();
     facts.list->members.pop_back();
-    facts.record = record_after_takeover(facts);
+    facts.record = record_after_adoption(facts);
     facts.list->members.push_back(listed(2));
     facts.list->members.back().learner = true;
-    EXPECT_EQ(TakeoverStep::start_agent, step_of(facts));
+    EXPECT_EQ(PodAdoptionStep::start_agent, step_of(facts));
 }
 
 TEST(Takeover, AnEmptyVolumeWithATokenFoundsNothing) {
-    TakeoverFacts facts = first_pod();
+    PodAdoptionFacts facts = first_pod();
     facts.disk = {};
     facts.foreign_pods.clear();
     facts.list.reset();
-    facts.asked_for = takeover_patience;
-    EXPECT_EQ(TakeoverStep::ask_members, step_of(facts));
+    facts.asked_for = adoption_patience;
+    EXPECT_EQ(PodAdoptionStep::ask_members, step_of(facts));
     facts.token.clear();
-    EXPECT_EQ(TakeoverStep::start_agent, step_of(facts));
+    EXPECT_EQ(PodAdoptionStep::start_agent, step_of(facts));
 }
 
 TEST(Takeover, EachReasonAgainstItRefusesIt) {
-    const std::vector<std::pair<std::string, void (*)(TakeoverFacts&)>> cases{
-        {"is not set", [](TakeoverFacts& in) { in.token.clear(); }},
-        {"is not set", [](TakeoverFacts& in) { in.token.clear(), in.disk = {}; }},
-        {"is not set", [](TakeoverFacts& in) { in.token.clear(), in.foreign_pods.clear(); }},
-        {"another cluster", [](TakeoverFacts& in) { in.list->cluster_id = ClusterId{10}; }},
-        {"another replicaCount", [](TakeoverFacts& in) { in.replicas = 5; }},
-        {"no pod", [](TakeoverFacts& in) { in.list->members.push_back(listed(3)); }},
+    const std::vector<std::pair<std::string, void (*)(PodAdoptionFacts&)>> cases{
+        {"is not set", [](PodAdoptionFacts& in) { in.token.clear(); }},
+        {"is not set", [](PodAdoptionFacts& in) { in.token.clear(), in.disk = {}; }},
+        {"is not set", [](PodAdoptionFacts& in) { in.token.clear(), in.foreign_pods.clear(); }},
+        {"another cluster", [](PodAdoptionFacts& in) { in.list->cluster_id = ClusterId{10}; }},
+        {"another replicaCount", [](PodAdoptionFacts& in) { in.replicas = 5; }},
+        {"no pod", [](PodAdoptionFacts& in) { in.list->members.push_back(listed(3)); }},
         {"no pod",
-         [](TakeoverFacts& in) {
+         [](PodAdoptionFacts& in) {
              in.list.reset();
-             in.asked_for = takeover_patience;
+             in.asked_for = adoption_patience;
              in.addresses[2].peer_url = "http://elsewhere:2380";
          }},
-        {"minor release", [](TakeoverFacts& in) { in.binary.minor = 7; }},
+        {"minor release", [](PodAdoptionFacts& in) { in.binary.minor = 7; }},
         {"minor release",
-         [](TakeoverFacts& in) { in.statuses = {}, in.disk.cluster_version = "3.5.0"; }},
+         [](PodAdoptionFacts& in) { in.statuses = {}, in.disk.cluster_version = "3.5.0"; }},
         {"earlier cluster",
-         [](TakeoverFacts& in) { in.record = record(), in.record->cluster_id = ClusterId{10}; }},
+         [](PodAdoptionFacts& in) { in.record = record(), in.record->cluster_id = ClusterId{10}; }},
         {"was under way",
-         [](TakeoverFacts& in) { in.record = record(), in.record->rebuild.emplace(); }}};
+         [](PodAdoptionFacts& in) { in.record = record(), in.record->rebuild.emplace(); }}};
     for (const auto& [text, change] : cases) {
-        TakeoverFacts facts = first_pod();
+        PodAdoptionFacts facts = first_pod();
         change(facts);
-        const auto [step, because] = next_takeover_step(facts);
-        EXPECT_EQ(TakeoverStep::refuse, step) << text;
+        const auto [step, because] = next_pod_adoption_step(facts);
+        EXPECT_EQ(PodAdoptionStep::refuse, step) << text;
         EXPECT_NE(std::string(because).find(text), std::string::npos) << because;
     }
 }

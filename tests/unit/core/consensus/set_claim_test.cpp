@@ -1,5 +1,5 @@
 // Members of an adopted cluster change hands one at a time.
-#include "core/consensus/hand_over.hpp"
+#include "core/consensus/set_claim.hpp"
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@ RunningMember running(std::uint32_t replica) {
     return {MemberId{replica + 1}, ClusterId{9}, {}, {}};
 }
 
-HandOver claim_of(std::uint32_t replica, VolumeClaim claim = VolumeClaim::adopting) {
+SetClaim claim_of(std::uint32_t replica, VolumeClaim claim = VolumeClaim::adopting) {
     return {claim, Ordinal{replica}, "etcd" + std::to_string(replica), ServerId{replica + 1},
             running(replica)};
 }
@@ -24,11 +24,11 @@ SharedState one_of_three_adopted() {
     return state;
 }
 
-bool is_done(const HandOver& change, SharedState& state) {
-    return !hand_over(change, {Ordinal{0}}, state);
+bool is_done(const SetClaim& change, SharedState& state) {
+    return !set_claim(change, {Ordinal{0}}, state);
 }
 
-TEST(HandOver, WaitsForTheMemberThatIsChangingHands) {
+TEST(SetClaim, WaitsForTheMemberThatIsChangingHands) {
     SharedState state = one_of_three_adopted();
     ASSERT_TRUE(is_done(claim_of(1), state));
     EXPECT_FALSE(is_done(claim_of(2), state));
@@ -37,21 +37,21 @@ TEST(HandOver, WaitsForTheMemberThatIsChangingHands) {
     EXPECT_TRUE(is_done(claim_of(2), state));
 }
 
-TEST(HandOver, WaitsForAnAgentThatRepairsTheCluster) {
+TEST(SetClaim, WaitsForAnAgentThatRepairsTheCluster) {
     SharedState state = one_of_three_adopted();
     state.lease.holder = Ordinal{0};
     EXPECT_FALSE(is_done(claim_of(0, VolumeClaim::returning), state));
 }
 
-TEST(HandOver, ThatIsRepeatedLateLeavesTheMemberAdopted) {
+TEST(SetClaim, ThatIsRepeatedLateLeavesTheMemberAdopted) {
     SharedState state = one_of_three_adopted();
     EXPECT_TRUE(is_done(claim_of(0), state));
     EXPECT_EQ(VolumeClaim::holding, state.record->replicas[Ordinal{0}].claim);
 }
 
-TEST(HandOver, RefusesAMemberOfAnotherCluster) {
+TEST(SetClaim, RefusesAMemberOfAnotherCluster) {
     SharedState state = one_of_three_adopted();
-    HandOver stranger = claim_of(1);
+    SetClaim stranger = claim_of(1);
     stranger.member.cluster_id = ClusterId{10};
     EXPECT_FALSE(is_done(stranger, state));
 }

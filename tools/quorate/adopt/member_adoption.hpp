@@ -1,5 +1,5 @@
-// Carries out the steps of core/rules/handover.hpp on this machine: `quorate adopt apply`, and
-// `quorate adopt undo`.
+// Carries out the steps of core/rules/server_adoption.hpp on this machine: `quorate adopt apply`,
+// and `quorate adopt undo`.
 #pragma once
 
 #include "adapters/places/server/adopting.hpp"
@@ -8,7 +8,7 @@
 
 namespace quorate::cli {
 
-struct HandoverRequest {
+struct AdoptionRequest {
     Manager goal = Manager::quorate;
     // Absent for an undo, and for an adoption whose unit starts Quorate already.
     std::optional<AdoptionPlan> plan = {};
@@ -30,6 +30,6 @@ Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
                             const agent::OwnersEtcd& etcd, ServiceUser user);
 
 // Prints its steps, and every failure.
-Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout, HandoverRequest request);
+Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout, AdoptionRequest request);
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-// The change HandOver: a member passes from its owner's manager to an agent, or back.
+// The change SetClaim: a member passes from its owner's manager to an agent, or back.
 //
 //     foreign -> adopting -> (its agent, once it serves) holding -> returning -> foreign
 //
@@ -12,10 +12,10 @@
 namespace quorate::consensus {
 
 // It may be repeated. With a refusal, `state` is unchanged; Refusal::conflict passes with time.
-std::optional<Refused> hand_over(const HandOver& change, const Asker& asker, SharedState& state);
+std::optional<Refused> set_claim(const SetClaim& change, const Asker& asker, SharedState& state);
 
 // The acceptor of the first server of an adopted cluster. `record`: from adopted_record().
-Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const HandOver& first);
+Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const SetClaim& first);
 
 // The agent of another replica runs, or is about to.
 bool has_another_agent(const SharedState& state, Ordinal self);

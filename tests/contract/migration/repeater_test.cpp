@@ -14,7 +14,7 @@
 namespace quorate::migration {
 namespace {
 
-struct Follower : testing::Test {
+struct RepeatedChanges : testing::Test {
     void SetUp() override {
         std::ofstream(file).close();
         kine = connect();
@@ -55,7 +55,7 @@ struct Follower : testing::Test {
     std::optional<Repeater> repeater;
 };
 
-TEST_F(Follower, IdsThatWereNeverUsedBecomeRevisionsWithoutAKey) {
+TEST_F(RepeatedChanges, IdsThatWereNeverUsedBecomeRevisionsWithoutAKey) {
     begin();
     must(kine->run("UPDATE sqlite_sequence SET seq = seq + 3"));  // as after writes that failed
     must(kine->run(insert("/c")));
@@ -66,7 +66,7 @@ TEST_F(Follower, IdsThatWereNeverUsedBecomeRevisionsWithoutAKey) {
     EXPECT_EQ(keys(), (std::vector<std::string>{"/a", "/b", "/c", unused_revision_key}));
 }
 
-TEST_F(Follower, AKeyThatWasCompactedAwayInBetweenDoesNotComeBack) {
+TEST_F(RepeatedChanges, AKeyThatWasCompactedAwayInBetweenDoesNotComeBack) {
     must(kine->run("INSERT INTO kine (name, prev_revision) VALUES ('compact_rev_key', 0)"));
     begin();
     must(
@@ -85,7 +85,7 @@ TEST_F(Follower, AKeyThatWasCompactedAwayInBetweenDoesNotComeBack) {
 }
 
 // The statements run while the first pass of the copy still reads.
-struct WritesDuringTheCopy : Follower {
+struct WritesDuringTheCopy : RepeatedChanges {
     Revision copy_during(std::vector<std::string> statements) {
         must(kine->run("PRAGMA journal_mode=WAL"));
         return must(source->copy_and_show(dir / "copy", [&](const disk::DbRecord&) {
@@ -118,7 +118,7 @@ TEST_F(WritesDuringTheCopy, ThatKineCompactedAwayRequireANewCopy) {
     EXPECT_EQ(news.error().kind, FailureKind::refused);
 }
 
-TEST_F(Follower, AnotherClientOfTheNewEtcdIsNoticed) {
+TEST_F(RepeatedChanges, AnotherClientOfTheNewEtcdIsNoticed) {
     begin();
     etcd::test::must(etcd.client().put("/other", "x", etcd::test::patience));
     EXPECT_FALSE(repeater->compare(etcd.client())) << "also when the source has no more changes";
@@ -129,7 +129,7 @@ TEST_F(Follower, AnotherClientOfTheNewEtcdIsNoticed) {
         << followed.error().what;
 }
 
-TEST_F(Follower, OtherContentAndMissingRevisionsAreNoticed) {
+TEST_F(RepeatedChanges, OtherContentAndMissingRevisionsAreNoticed) {
     begin();
     for (const std::string& change :
          {std::string("UPDATE kine SET value = 'other' WHERE id = 1"), insert("/c")}) {
@@ -140,15 +140,15 @@ TEST_F(Follower, OtherContentAndMissingRevisionsAreNoticed) {
 }
 
 // Changes after an equal hash are read back instead of hashed.
-struct ComparedFollower : Follower {
+struct ComparedRepeater : RepeatedChanges {
     void SetUp() override {
-        Follower::SetUp();
+        RepeatedChanges::SetUp();
         begin();
         must(repeater->compare(etcd.client()));
     }
 };
 
-TEST_F(ComparedFollower, AChangeThatEtcdStoresDifferentlyIsNoticed) {
+TEST_F(ComparedRepeater, AChangeThatEtcdStoresDifferentlyIsNoticed) {
     must(
         kine->run("INSERT INTO kine (name, created, deleted, create_revision, prev_revision, "
                   "lease) VALUES ('/a', 0, 0, 2, 1, 0)"));  // /a was created at revision 1
@@ -159,12 +159,12 @@ TEST_F(ComparedFollower, AChangeThatEtcdStoresDifferentlyIsNoticed) {
     EXPECT_NE(equal.error().what.find("at revision 4"), std::string::npos) << equal.error().what;
 }
 
-TEST_F(ComparedFollower, AnotherClientsWriteIsNoticed) {
+TEST_F(ComparedRepeater, AnotherClientsWriteIsNoticed) {
     etcd::test::must(etcd.client().put("/other", "x", etcd::test::patience));
     EXPECT_FALSE(repeater->compare(etcd.client()));
 }
 
-TEST_F(ComparedFollower, PutsLeasesAndDeletionsReadBackAsTheSourceHasThem) {
+TEST_F(ComparedRepeater, PutsLeasesAndDeletionsReadBackAsTheSourceHasThem) {
     must(kine->run(insert("/c")));
     must(kine->run(insert("/leased", 3600)));
     must(
@@ -181,7 +181,7 @@ TEST_F(ComparedFollower, PutsLeasesAndDeletionsReadBackAsTheSourceHasThem) {
 }
 
 // A copy holds it, since no client has to send it then.
-TEST_F(Follower, AValueThatIsTooLargeForARequestNeedsACopy) {
+TEST_F(RepeatedChanges, AValueThatIsTooLargeForARequestNeedsACopy) {
     begin();
     must(kine->run(
         "INSERT INTO kine (name, created, deleted, create_revision, prev_revision, lease, "
@@ -192,7 +192,7 @@ TEST_F(Follower, AValueThatIsTooLargeForARequestNeedsACopy) {
     EXPECT_EQ(status().revision, Revision{2});
 }
 
-TEST_F(Follower, ThePlanCountsLeasesThatMayEndInTheNewEtcd) {
+TEST_F(RepeatedChanges, ThePlanCountsLeasesThatMayEndInTheNewEtcd) {
     for (const int time_to_live : {2, 4, 5, 3600})
         must(kine->run(insert("/leased/" + std::to_string(time_to_live), time_to_live)));
     must(Repeater::begin(*source, dir / "copy"));
@@ -201,7 +201,7 @@ TEST_F(Follower, ThePlanCountsLeasesThatMayEndInTheNewEtcd) {
     EXPECT_EQ(found.short_leases, 2U);
 }
 
-TEST_F(Follower, LeasesDoNotEndInTheNewEtcd) {
+TEST_F(RepeatedChanges, LeasesDoNotEndInTheNewEtcd) {
     must(kine->run(insert("/leased", 20)));
     begin();
     const auto seconds_left = [&] {
@@ -224,7 +224,7 @@ TEST_F(Follower, LeasesDoNotEndInTheNewEtcd) {
 }
 
 // API servers use one lease for the events of a minute.
-TEST_F(Follower, ALeaseOfAnEtcdMayBeUsedBeforeTheCopyAndAfterIt) {
+TEST_F(RepeatedChanges, ALeaseOfAnEtcdMayBeUsedBeforeTheCopyAndAfterIt) {
     etcd::test::Cluster old({.size = 1, .wire = etcd::test::Wire::plain, .arguments = {}});
     auto& client = old.at(0).client();
     constexpr std::int64_t lease = 77;
@@ -244,7 +244,7 @@ TEST_F(Follower, ALeaseOfAnEtcdMayBeUsedBeforeTheCopyAndAfterIt) {
     must(repeater->compare(etcd.client()));
 }
 
-struct FollowerOfLeases : Follower {
+struct RepeaterOfLeases : RepeatedChanges {
     void SetUp() override {
         grant(7, hours(1));
         source = etcd_source(std::shared_ptr<etcd::Client>(&client, [](etcd::Client*) {}), "old");
@@ -258,7 +258,7 @@ struct FollowerOfLeases : Follower {
     etcd::Client& client = old.at(0).client();
 };
 
-TEST_F(FollowerOfLeases, GetsThoseWithoutKeysFromAClosedSource) {
+TEST_F(RepeaterOfLeases, GetsThoseWithoutKeysFromAClosedSource) {
     grant(8, hours(2));
     must(source->close());
     must(repeater->add_leases(etcd.client(),
@@ -266,7 +266,7 @@ TEST_F(FollowerOfLeases, GetsThoseWithoutKeysFromAClosedSource) {
     EXPECT_EQ(etcd::test::must(etcd.client().lease_granted(8, etcd::test::patience)), hours(2));
 }
 
-TEST_F(FollowerOfLeases, NeedsANewCopyWhenAnIdHasAnotherTime) {
+TEST_F(RepeaterOfLeases, NeedsANewCopyWhenAnIdHasAnotherTime) {
     const std::string url = old.at(0).endpoint().client_url;
     ASSERT_EQ(test::run({"etcdctl", "--endpoints", url, "lease", "revoke", "7"}).status, 0);
     grant(7, hours(2));

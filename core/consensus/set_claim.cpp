@@ -1,4 +1,4 @@
-#include "core/consensus/hand_over.hpp"
+#include "core/consensus/set_claim.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +14,7 @@ bool changes_hands(VolumeClaim claim) {
 }
 
 // Whatever else may stop a member, or change the membership, right now.
-std::optional<Refused> other_work(const HandOver& change, const Asker& asker,
+std::optional<Refused> other_work(const SetClaim& change, const Asker& asker,
                                   const SharedState& state) {
     const auto busy = [](std::string what) { return Refused{Refusal::conflict, std::move(what)}; };
     const ClusterRecord& record = *state.record;
@@ -34,7 +34,7 @@ std::optional<Refused> other_work(const HandOver& change, const Asker& asker,
 }
 
 // A server that was listed for this replica before has left, or was given up.
-std::optional<Refused> list_adopter(const HandOver& change, SharedState& state) {
+std::optional<Refused> list_adopter(const SetClaim& change, SharedState& state) {
     if (change.member.id.value == 0)
         return Refused{Refusal::not_possible,
                        "the other agents no longer know this server; run quorate adopt undo, and "
@@ -58,7 +58,7 @@ std::string scheme_of(const std::string& url) { return url.substr(0, url.find(':
 
 }  // namespace
 
-std::optional<Refused> hand_over(const HandOver& change, const Asker& asker, SharedState& state) {
+std::optional<Refused> set_claim(const SetClaim& change, const Asker& asker, SharedState& state) {
     const ReplicaEntry* entry =
         state.record ? state.record->replicas.find(change.replica) : nullptr;
     if (entry == nullptr || !is_unadopted(change.claim))
@@ -86,11 +86,11 @@ std::optional<Refused> hand_over(const HandOver& change, const Asker& asker, Sha
     return std::nullopt;
 }
 
-Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const HandOver& first) {
+Acceptor adopting_acceptor(AcceptorId id, ClusterRecord record, const SetClaim& first) {
     const auto replicas = static_cast<std::uint32_t>(record.replicas.size());
     Acceptor acceptor = founding_acceptor({first.replica, id}, {replicas, PodManagement::ordered});
     acceptor.accepted->state.record = std::move(record);
-    hand_over(first, {first.replica}, acceptor.accepted->state);
+    set_claim(first, {first.replica}, acceptor.accepted->state);
     return acceptor;
 }
 

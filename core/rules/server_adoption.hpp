@@ -11,7 +11,7 @@ namespace quorate {
 
 enum class Manager : std::uint8_t { none, owner, quorate };
 
-struct HandoverFacts {
+struct ServerAdoptionFacts {
     Manager goal = Manager::quorate;
     Manager configured = Manager::owner;  // what the unit starts
     Manager running = Manager::owner;
@@ -34,7 +34,7 @@ struct HandoverFacts {
     bool is_forced = false;   // a person accepts an outage, and a record that is not written
 };
 
-enum class HandoverStep : std::uint8_t {
+enum class ServerAdoptionStep : std::uint8_t {
     wait,
     take_snapshot,
     claim,
@@ -48,10 +48,10 @@ enum class HandoverStep : std::uint8_t {
     give_up,  // this run ends, and leaves the member as it is
 };
 
-struct HandoverVerdict {
-    HandoverStep step;
+struct ServerAdoptionVerdict {
+    ServerAdoptionStep step;
     const char* because;
 };
-HandoverVerdict next_handover_step(const HandoverFacts& facts);
+ServerAdoptionVerdict next_server_adoption_step(const ServerAdoptionFacts& facts);
 
 }  // namespace quorate

@@ -18,7 +18,7 @@
 namespace quorate::backup {
 
 // What the rules do not know. Times are since the Unix epoch; 0: never.
-struct FollowProgress {
+struct RunProgress {
     std::string snapshot;
     Instant snapshot_at;
     std::uint64_t snapshot_bytes = 0;
@@ -33,7 +33,7 @@ struct FollowProgress {
     Revision written_revision;        // to the store or the spool; 0: no chain is followed
 };
 
-class FollowReport {
+class RunReporter {
   public:
     struct Options {
         std::function<void(const std::string& line)> print;  // for the routine
@@ -42,7 +42,7 @@ class FollowReport {
         std::string check_command;  // tests the store, with the credentials of the backup
         bool encrypted = false;
     };
-    FollowReport(Options options, metrics::BackupMetrics& metrics);
+    RunReporter(Options options, metrics::BackupMetrics& metrics);
 
     // Why the program cannot start. An empty cause only replaces the file of an earlier run.
     void refuse(const std::string& cause) const;
@@ -56,7 +56,7 @@ class FollowReport {
     void publish(const BackupRun& run, std::span<const RuleId> rules);
     Instant stored_until() const { return stored_until_; }  // as it was published last
 
-    FollowProgress progress;
+    RunProgress progress;
 
   private:
     struct Advice {

@@ -1,4 +1,4 @@
-#include "adapters/backup/follow_report.hpp"
+#include "adapters/backup/run_reporter.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -18,7 +18,7 @@ namespace quorate::backup {
 namespace {
 
 // Not durable: it says nothing after the machine went down.
-void write_follow_report(const std::string& file, const nlohmann::json& state) {
+void write_run_report(const std::string& file, const nlohmann::json& state) {
     if (file.empty()) return;
     const std::string beside = file + ".new";
     std::ofstream(beside) << json_line(state);
@@ -43,23 +43,23 @@ bool is_rare_task(std::optional<BackupTask> task) {
 
 }  // namespace
 
-FollowReport::FollowReport(Options options, metrics::BackupMetrics& metrics)
+RunReporter::RunReporter(Options options, metrics::BackupMetrics& metrics)
     : options_(std::move(options)), metrics_(metrics) {}
 
-void FollowReport::refuse(const std::string& cause) const {
-    write_follow_report(options_.file, {{"trouble", cause}, {"failures", cause.empty() ? 0 : 1}});
+void RunReporter::refuse(const std::string& cause) const {
+    write_run_report(options_.file, {{"trouble", cause}, {"failures", cause.empty() ? 0 : 1}});
 }
 
-BackupOutcome FollowReport::failed(BackupTask task, const Failure& cause) {
+BackupOutcome RunReporter::failed(BackupTask task, const Failure& cause) {
     causes_[kind_of_task(task)] = text_of(cause);
     return BackupOutcome::failed;
 }
 
-void FollowReport::warn_once(const Failure& failure) {
+void RunReporter::warn_once(const Failure& failure) {
     if (warned_of_.insert(text_of(failure)).second) warn(text_of(failure));
 }
 
-FollowReport::Advice FollowReport::advice_for(BackupTrouble trouble) {
+RunReporter::Advice RunReporter::advice_for(BackupTrouble trouble) {
     const std::string check = "test the store with " + options_.check_command;
     switch (trouble) {
         case BackupTrouble::none:
@@ -87,7 +87,7 @@ FollowReport::Advice FollowReport::advice_for(BackupTrouble trouble) {
 }
 
 // Changes are still stored while these fail.
-std::string FollowReport::warning_of(const BackupRun& run) {
+std::string RunReporter::warning_of(const BackupRun& run) {
     if (run.retry.proof.failures > 0)
         return "the backup cannot be verified: " + causes_[BackupTask::check_chain];
     if (run.retry.prune.failures > 0)
@@ -106,7 +106,7 @@ std::string FollowReport::warning_of(const BackupRun& run) {
     return "";
 }
 
-void FollowReport::log_rules(const BackupRun& run, std::span<const RuleId> rules) {
+void RunReporter::log_rules(const BackupRun& run, std::span<const RuleId> rules) {
     if (is_rare_task(run.task)) repeated_.clear();
     for (const RuleId rule : rules)
         if (repeated_.insert(rule).second)
@@ -114,7 +114,7 @@ void FollowReport::log_rules(const BackupRun& run, std::span<const RuleId> rules
                   std::string(because_of(rule)));
 }
 
-void FollowReport::publish(const BackupRun& run, std::span<const RuleId> rules) {
+void RunReporter::publish(const BackupRun& run, std::span<const RuleId> rules) {
     const BackupDelay delay = backup_delay(run);
     const Advice advice = advice_for(delay.trouble);
     const std::string failure = delay.retry.failures > 0 ? advice.cause : "";
@@ -135,23 +135,23 @@ void FollowReport::publish(const BackupRun& run, std::span<const RuleId> rules) 
 
     const Span pause_left = delay.retry.at - run.facts.now;
     const Instant retry_at = pause_left > Span{} ? clock::wall() + pause_left : Instant{};
-    write_follow_report(options_.file, {{"snapshot", progress.snapshot},
-                                        {"snapshot_at_us", progress.snapshot_at.us},
-                                        {"snapshot_bytes", progress.snapshot_bytes},
-                                        {"next_snapshot_us", progress.next_snapshot.us},
-                                        {"encrypted", options_.encrypted},
-                                        {"stored_until_us", stored_until_.us},
-                                        {"stored_bytes", progress.stored_bytes},
-                                        {"proven_until_us", progress.proven_until.us},
-                                        {"drilled_at_us", progress.drilled_at.us},
-                                        {"drill_trouble", progress.drill_trouble},
-                                        {"waiting_bytes", progress.waiting_bytes},
-                                        {"written_revision", progress.written_revision.value},
-                                        {"trouble", advice.cause},
-                                        {"next_step", advice.next_step},
-                                        {"failures", delay.retry.failures},
-                                        {"retry_at_us", retry_at.us},
-                                        {"warning", warning}});
+    write_run_report(options_.file, {{"snapshot", progress.snapshot},
+                                     {"snapshot_at_us", progress.snapshot_at.us},
+                                     {"snapshot_bytes", progress.snapshot_bytes},
+                                     {"next_snapshot_us", progress.next_snapshot.us},
+                                     {"encrypted", options_.encrypted},
+                                     {"stored_until_us", stored_until_.us},
+                                     {"stored_bytes", progress.stored_bytes},
+                                     {"proven_until_us", progress.proven_until.us},
+                                     {"drilled_at_us", progress.drilled_at.us},
+                                     {"drill_trouble", progress.drill_trouble},
+                                     {"waiting_bytes", progress.waiting_bytes},
+                                     {"written_revision", progress.written_revision.value},
+                                     {"trouble", advice.cause},
+                                     {"next_step", advice.next_step},
+                                     {"failures", delay.retry.failures},
+                                     {"retry_at_us", retry_at.us},
+                                     {"warning", warning}});
 }
 
 }  // namespace quorate::backup

@@ -1,4 +1,4 @@
-#include "tools/quorate/adopt/handover.hpp"
+#include "tools/quorate/adopt/member_adoption.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -15,7 +15,7 @@
 #include "adapters/servers/calls.hpp"
 #include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
-#include "core/consensus/hand_over.hpp"
+#include "core/consensus/set_claim.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/migration_mark.hpp"
@@ -44,9 +44,9 @@ struct Members {
     MemberId successor;  // a voter that serves; 0: there is none
 };
 
-class MemberHandover {
+class MemberAdoption {
   public:
-    MemberHandover(const EtcdUnit& unit, const machine::Layout& layout, HandoverRequest request)
+    MemberAdoption(const EtcdUnit& unit, const machine::Layout& layout, AdoptionRequest request)
         : unit_(unit), layout_(layout), request_(std::move(request)) {}
 
     Exit run() {
@@ -54,9 +54,9 @@ class MemberHandover {
         begin(request_.goal);
         for (;;) {
             if (auto seen = observe(); !seen) return fail(Exit::failed, seen.error());
-            const auto [step, because] = next_handover_step(facts_);
-            if (step == HandoverStep::finish) return finish();
-            if (step == HandoverStep::give_up) return give_up(because);
+            const auto [step, because] = next_server_adoption_step(facts_);
+            if (step == ServerAdoptionStep::finish) return finish();
+            if (step == ServerAdoptionStep::give_up) return give_up(because);
             show(because);
             if (auto done = carry_out(step); !done) note_failure(done.error());
         }
@@ -242,35 +242,35 @@ class MemberHandover {
             facts_.is_claimed = facts_.is_adopted || entry->claim == VolumeClaim::adopting;
     }
 
-    Result<void> carry_out(HandoverStep step) {
+    Result<void> carry_out(ServerAdoptionStep step) {
         switch (step) {
-            case HandoverStep::take_snapshot:
+            case ServerAdoptionStep::take_snapshot:
                 return take_snapshot();
-            case HandoverStep::claim:
+            case ServerAdoptionStep::claim:
                 return claim();
-            case HandoverStep::move_leader:
+            case ServerAdoptionStep::move_leader:
                 // Whether it has worked shows in the next answers.
                 if (const auto own = new_client(members_[self_.value]))
                     std::ignore = own->move_leader(now_.successor, etcd_deadline);
                 return {};
-            case HandoverStep::configure:
+            case ServerAdoptionStep::configure:
                 return facts_.goal == Manager::quorate
                            ? put_agent_into(unit_, layout_, *etcd_, request_.plan->user)
                            : unit_.start_etcd_itself();
-            case HandoverStep::restart:
-            case HandoverStep::stop:
+            case ServerAdoptionStep::restart:
+            case ServerAdoptionStep::stop:
                 return restart(step);
-            case HandoverStep::end_former_etcd:
+            case ServerAdoptionStep::end_former_etcd:
                 // It ends etcd at once, and systemd does not count that as a failure of the unit.
                 ::kill(former_pid_, SIGHUP);
                 break;
-            case HandoverStep::go_back:
+            case ServerAdoptionStep::go_back:
                 cause_ = trouble_.value_or(Failure{{}, "the time is over", "--timeout"});
                 begin(Manager::owner);
                 return {};
-            case HandoverStep::wait:
-            case HandoverStep::finish:
-            case HandoverStep::give_up:
+            case ServerAdoptionStep::wait:
+            case ServerAdoptionStep::finish:
+            case ServerAdoptionStep::give_up:
                 break;
         }
         pause();
@@ -332,7 +332,7 @@ class MemberHandover {
                                           handover_to(VolumeClaim::adopting));
     }
 
-    consensus::HandOver handover_to(VolumeClaim claim) const {
+    consensus::SetClaim handover_to(VolumeClaim claim) const {
         // Only the plan has shown that this member is the one of this machine.
         const MemberStatus own =
             request_.plan ? request_.plan->cluster.members[request_.plan->self.value].status
@@ -356,14 +356,14 @@ class MemberHandover {
         return servers::ask_for_handover(layout_, options_, token, handover_to(claim));
     }
 
-    Result<void> restart(HandoverStep step) {
+    Result<void> restart(ServerAdoptionStep step) {
         held_.clear();
         facts_.has_restarted = true;
         restarted_at_ = clock::since_boot();
         // An etcd that has outlived its server would keep the data from the next one.
         if (facts_.running == Manager::none && is_server(layout_))
             QUORATE_TRY(machine::end_leftovers(layout_));
-        return step == HandoverStep::stop ? unit_.stop() : unit_.restart();
+        return step == ServerAdoptionStep::stop ? unit_.stop() : unit_.restart();
     }
 
     Exit finish() {
@@ -465,7 +465,7 @@ class MemberHandover {
 
     const EtcdUnit& unit_;
     const machine::Layout& layout_;
-    const HandoverRequest request_;
+    const AdoptionRequest request_;
 
     std::optional<agent::OwnersEtcd> etcd_;
     std::vector<ReplicaAddress> members_;
@@ -473,7 +473,7 @@ class MemberHandover {
     servers::ServerOptions options_;
     servers::HeldPorts held_;
 
-    HandoverFacts facts_;
+    ServerAdoptionFacts facts_;
     Members now_;
     std::optional<ClusterRecord> record_;
     Instant deadline_;
@@ -514,8 +514,8 @@ Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
 }
 
 Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
-                      HandoverRequest request) {
-    return MemberHandover(unit, layout, std::move(request)).run();
+                      AdoptionRequest request) {
+    return MemberAdoption(unit, layout, std::move(request)).run();
 }
 
 }  // namespace quorate::cli

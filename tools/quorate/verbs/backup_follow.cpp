@@ -52,7 +52,7 @@ void give_up(int) {
     ::_exit(static_cast<int>(Exit::failed));
 }
 
-struct FollowArguments {
+struct BackupFollowArguments {
     std::string dir = default_dir();
     std::string store;
     std::string endpoint;
@@ -114,7 +114,7 @@ Result<machine::FileLock> lock_spool(const std::filesystem::path& directory) {
 }
 
 // $TMPDIR is often small, or in memory, and so is the directory of an agent in a pod.
-fs::path workplace_of_backup(const FollowArguments& arguments, const Remote& target) {
+fs::path workplace_of_backup(const BackupFollowArguments& arguments, const Remote& target) {
     std::error_code error;  // then the first use names the place
     if (!arguments.workplace.empty()) return fs::absolute(arguments.workplace, error);
     if (arguments.endpoint.empty() && target.own_folder()) return *target.own_folder();
@@ -123,7 +123,7 @@ fs::path workplace_of_backup(const FollowArguments& arguments, const Remote& tar
 }
 
 // An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
-Result<ServingMember> member_without_loss(const FollowArguments& arguments,
+Result<ServingMember> member_without_loss(const BackupFollowArguments& arguments,
                                           const fs::path& scratch) {
     auto member = backup::member_at(arguments.endpoint, arguments.access, scratch);
     if (!member || !member->port) return member;
@@ -133,13 +133,13 @@ Result<ServingMember> member_without_loss(const FollowArguments& arguments,
     return member;
 }
 
-Exit follow(const FollowArguments& arguments) {
+Exit follow(const BackupFollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
     const auto target = local_remote(arguments.dir);
     const bool has_cluster = arguments.endpoint.empty();
-    backup::FollowReport report(
+    backup::RunReporter report(
         {[](const std::string& line) { std::cout << line << std::endl; }, warn, arguments.report,
          has_cluster ? target->command_to_check_store(arguments.store)
                      : "quorate snapshot check " + as_word(arguments.store),
@@ -214,7 +214,7 @@ Exit follow(const FollowArguments& arguments) {
 }  // namespace
 
 void add_backup_follow(const Verb& backup) {
-    auto arguments = std::make_shared<FollowArguments>();
+    auto arguments = std::make_shared<BackupFollowArguments>();
     const Verb verb = backup.add_verb(
         "follow", "runs a continuous backup in the foreground, also of an etcd without Quorate");
     verb.add_option("store", arguments->store, store_help).required();

@@ -17,9 +17,9 @@
 namespace quorate {
 
 // For so long a pod asks for a linearizable list before it goes by the one on its volume.
-inline constexpr Span takeover_patience = seconds(10);
+inline constexpr Span adoption_patience = seconds(10);
 
-struct TakeoverFacts {
+struct PodAdoptionFacts {
     Ordinal self;
     std::vector<ReplicaAddress> addresses;  // by ordinal, of at least the desired replicas
     std::uint32_t replicas = 0;             // desired
@@ -32,25 +32,25 @@ struct TakeoverFacts {
     DiskReport disk;
     std::vector<Ordinal> foreign_pods;  // the other replicas whose pods exist and have no agent
 
-    // Needed only after TakeoverStep::ask_members.
+    // Needed only after PodAdoptionStep::ask_members.
     std::optional<MemberList> list = {};  // linearizable
     SmallMap<Ordinal, MemberStatus> statuses = {};
     Span asked_for = {};  // since the first attempt to get a list
 };
 
-enum class TakeoverStep : std::uint8_t { start_agent, ask_members, write_record, refuse };
+enum class PodAdoptionStep : std::uint8_t { start_agent, ask_members, write_record, refuse };
 
-struct TakeoverVerdict {
-    TakeoverStep step;
+struct PodAdoptionVerdict {
+    PodAdoptionStep step;
     const char* because;  // of a refusal: with the next step
 };
-TakeoverVerdict next_takeover_step(const TakeoverFacts& facts);
+PodAdoptionVerdict next_pod_adoption_step(const PodAdoptionFacts& facts);
 
-// For TakeoverStep::write_record. Its revision follows that of `facts.record`.
-ClusterRecord record_after_takeover(const TakeoverFacts& facts);
+// For PodAdoptionStep::write_record. Its revision follows that of `facts.record`.
+ClusterRecord record_after_adoption(const PodAdoptionFacts& facts);
 
 // Twelve hex digits. They do not depend on the members' ids, which change at each restart under a
 // manager that removes them.
-std::string takeover_token(ClusterId cluster, std::uint32_t replicas);
+std::string adoption_token(ClusterId cluster, std::uint32_t replicas);
 
 }  // namespace quorate
