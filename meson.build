@@ -7,8 +7,11 @@ project('quorate', 'cpp',
 compiler = meson.get_compiler('cpp')
 gcc = compiler.get_id() == 'gcc'
 add_project_arguments(compiler.get_supported_arguments(
-  '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast',
-  '-g1'), language: 'cpp')
+  '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast'), language: 'cpp')
+add_project_arguments(get_option('debug') ? ['-g1'] : [], language: 'cpp')
+
+# tools/up compiles without optimization, since an agent mostly waits.
+optimizes = get_option('optimization') != '0'
 
 # g++ collects its garbage from 128 MiB on, which nearly every file here passes. This is in KiB.
 add_project_arguments(gcc ? ['--param=ggc-min-heapsize=786432'] : [], language: 'cpp')
@@ -29,8 +32,8 @@ add_project_link_arguments(compiler.get_supported_link_arguments('-fuse-ld=lld')
 
 # What Debian hardens its own packages with. Sanitizers check the same and more.
 if get_option('b_sanitize') == 'none'
-  add_project_arguments('-fstack-protector-strong', '-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', '-D_GLIBCXX_ASSERTIONS',
-    language: 'cpp')
+  add_project_arguments('-fstack-protector-strong', '-U_FORTIFY_SOURCE', '-D_GLIBCXX_ASSERTIONS', language: 'cpp')
+  add_project_arguments(optimizes ? ['-D_FORTIFY_SOURCE=2'] : [], language: 'cpp')
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'cpp')
 endif
 

@@ -4,6 +4,7 @@
 # No header of the project belongs in headers/. After a change to one of its comments ccache would
 # return the former result, and g++ would take the changed header for another one and read it twice.
 test_args = ['-Wno-shadow', '-DGTEST_HAS_PTHREAD=1']
+lightly = optimizes ? ['-Og'] : []
 ways = {
   'pure': ['standard', ['-fno-exceptions']],
   # Debug information spells out each function that MSM inlines with its whole table, which made the
@@ -11,9 +12,9 @@ ways = {
   'lifecycle': ['lifecycles', ['-g0', '-fno-exceptions', '-DBOOST_NO_EXCEPTIONS', '-DBOOST_ALL_NO_LIB']],
   'optimized': ['system', []],
   # For code that mostly waits. It compiles in two thirds of the time.
-  'light': ['json', ['-Og']],
+  'light': ['json', lightly],
   'test_optimized': ['tests', test_args],
-  'test_light': ['tests', test_args + ['-Og']],
+  'test_light': ['tests', test_args + lightly],
   'test_unoptimized': ['tests', test_args + ['-O0', '-U_FORTIFY_SOURCE']],
 }
 
