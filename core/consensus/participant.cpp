@@ -230,9 +230,9 @@ bool Participant::end_prepare() {
         return true;
     }
     if (now_ < round.ends_at) return false;
-    const auto* give_up = std::get_if<GiveUpAcceptors>(&requests_.front().change);
-    if (give_up != nullptr && round.highest)
-        propose_give_up(*give_up);
+    const auto* asked = std::get_if<GiveUpAcceptors>(&requests_.front().change);
+    if (asked != nullptr && round.highest)
+        propose_give_up(*asked);
     else
         give_up(no_quorum);
     return true;
@@ -279,9 +279,9 @@ bool Participant::propose_change() {
     return true;
 }
 
-void Participant::propose_give_up(const GiveUpAcceptors& give_up) {
+void Participant::propose_give_up(const GiveUpAcceptors& asked) {
     Round& round = *round_;
-    if (give_up.lost != silent_in(*round.highest, round.agreeing))
+    if (asked.lost != silent_in(*round.highest, round.agreeing))
         return end_request(Refused{Refusal::precondition,
                                    "the lost replicas that were named are not the silent ones"});
     Proposal next = *round.highest;

@@ -523,11 +523,12 @@ Result<Unpacked> unpack_backup(const fs::path& backup, const fs::path& to, const
     const auto read = find_snapshot(backup, search);
     if (read) return Unpacked{member_of(backup, search)};
     fs::remove(to, ignored);  // it may have been complete before the rest was found to be damaged
-    const auto& [kind, what, where] = read.error();
-    if (where.empty()) return refused(what, backup);
+    const Failure& failure = read.error();
+    const std::string& where = failure.where;
+    if (where.empty()) return refused(failure.what, backup);
     if (where == "tar" || where == "zip" || where == "zlib" || where == "zstd")
-        return refused("is damaged: " + what, backup);
-    return tl::unexpected(read.error());
+        return refused("is damaged: " + failure.what, backup);
+    return tl::unexpected(failure);
 }
 
 Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
