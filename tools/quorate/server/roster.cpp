@@ -8,6 +8,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
+#include "adapters/servers/network.hpp"
 #include "core/consensus/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -45,6 +46,13 @@ Exit not_changed(const ServerRemote& target, const std::string& subject, Failure
                                                          : "; nothing was changed. See ";
     failure.what += target.command("status");
     return target.print_failure(failure);
+}
+
+std::string ports_between_servers(const machine::Layout& layout) {
+    const auto server = servers::read_local_server(layout);
+    const servers::Ports ports(server ? server->options.port_base : servers::default_port_base);
+    return std::to_string(ports.door) + ", " + std::to_string(ports.reports) +
+           " and etcd's peer port";
 }
 
 // The server does that itself if it runs.
@@ -133,12 +141,15 @@ Exit remove_server(const machine::Layout& layout, const std::string& name, Span 
                       ? " is removed; run quorate adopt undo on its machine: "
                       : " is removed, and sets its data aside when it learns of that: ")
               << servers::tolerance_of(after->desired.size())
-              << "\nIt knew the token and the key of Quorate's CA. If others may have it now, run "
+              << "\nAnyone with its files can still read and change all data and settings, and "
+                 "would receive a new token and CA too. If others may have them, FIRST let only "
+                 "the remaining servers reach "
+              << ports_between_servers(layout) << " of each server, and keep it so. Then run "
               << target.command("token rotate") << " and "
               << target.command("certificates rotate", " --ca") << std::endl;
     if (present(machine::backup_settings_file(layout)))
-        std::cout << "It also knew the backup's credentials and signing key. Give the store new "
-                     "credentials with "
+        std::cout << "It also knew the backup's credentials, and its signing key, which cannot be "
+                     "replaced. Once the ports are closed, give the store new credentials with "
                   << target.command("backup enable") << std::endl;
     return Exit::ok;
 }
